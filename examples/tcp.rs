@@ -9,7 +9,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let port = arguments.next().map_or(Ok(19092), |port| port.parse())?;
     let mut builder = tabmq::TcpCluster::builder().brokers(brokers).port(port);
     for config in arguments {
-        let (name, value) = config.split_once('=').ok_or("a config must be NAME=VALUE")?;
+        let (name, value) = config
+            .split_once('=')
+            .ok_or("a config must be NAME=VALUE")?;
         builder = builder.config(name, value);
     }
     let cluster = builder.start()?;

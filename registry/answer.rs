@@ -16,7 +16,11 @@ pub struct Answer {
 
 impl Answer {
     pub fn text(body: String) -> Self {
-        Self { status: 200, body, records: Vec::new() }
+        Self {
+            status: 200,
+            body,
+            records: Vec::new(),
+        }
     }
 
     pub fn json(body: impl Serialize) -> Self {
@@ -62,7 +66,10 @@ pub enum Code {
 
 impl Code {
     pub fn because(self, message: impl Into<String>) -> Refusal {
-        Refusal { code: self, message: message.into() }
+        Refusal {
+            code: self,
+            message: message.into(),
+        }
     }
 }
 
@@ -83,6 +90,9 @@ impl From<Refusal> for Answer {
     fn from(Refusal { code, message }: Refusal) -> Self {
         let code = code as u32;
         let status = if code < 1000 { code } else { code / 100 };
-        Self { status, ..Self::json(json!({ "error_code": code, "message": message })) }
+        Self {
+            status,
+            ..Self::json(json!({ "error_code": code, "message": message }))
+        }
     }
 }

@@ -9,36 +9,54 @@ use crate::state::{By, State, Version};
 use crate::{lookup, settings};
 
 const SOFT_FIRST: &str = "must be soft-deleted before it is deleted permanently.";
-const PERMANENT_NEXT: &str = "is soft-deleted already. Add ?permanent=true to delete it permanently.";
+const PERMANENT_NEXT: &str =
+    "is soft-deleted already. Add ?permanent=true to delete it permanently.";
 
 pub fn subject(state: &State, request: &Request, subject: &str) -> Outcome {
     let permanent = request.flag("permanent");
     let last = lookup::latest(state, subject, true)?.stored.version;
     let versions: Vec<_> = state.versions(subject, permanent).collect();
-    let records = match (permanent, state.latest(subject, false).is_some()) {
-        (true, true) => {
-            return Err(Code::SubjectNotSoftDeleted.because(format!("Subject '{subject}' {SOFT_FIRST}")));
-        }
-        (false, false) => {
-            return Err(Code::SubjectSoftDeleted.because(format!("Subject '{subject}' {PERMANENT_NEXT}")));
-        }
-        (true, false) => tombstones(state, &versions),
-        (false, true) => {
-            let key = Key::new(KeyType::DeleteSubject, Some(subject));
-            with_settings_reset(state, subject, key.record(&json!({ "subject": subject, "version": last })))
-        }
-    };
+    let records =
+        match (permanent, state.latest(subject, false).is_some()) {
+            (true, true) => {
+                return Err(Code::SubjectNotSoftDeleted
+                    .because(format!("Subject '{subject}' {SOFT_FIRST}")));
+            }
+            (false, false) => {
+                return Err(Code::SubjectSoftDeleted
+                    .because(format!("Subject '{subject}' {PERMANENT_NEXT}")));
+            }
+            (true, false) => tombstones(state, &versions),
+            (false, true) => {
+                let key = Key::new(KeyType::DeleteSubject, Some(subject));
+                with_settings_reset(
+                    state,
+                    subject,
+                    key.record(&json!({ "subject": subject, "version": last })),
+                )
+            }
+        };
     settings::check_writable(state, Some(subject))?;
     for version in &versions {
         check_unreferenced(state, version, permanent, Some(subject))?;
     }
-    Ok(Answer::json(versions.iter().map(|version| version.stored.version).collect::<Vec<_>>())
-        .storing(records))
+    Ok(Answer::json(
+        versions
+            .iter()
+            .map(|version| version.stored.version)
+            .collect::<Vec<_>>(),
+    )
+    .storing(records))
 }
 
 pub fn version(state: &State, request: &Request, subject: &str, number: &str) -> Outcome {
     let permanent = request.flag("permanent");
-    let version = lookup::version(state, subject, number, permanent || version_number(number)? != -1)?;
+    let version = lookup::version(
+        state,
+        subject,
+        number,
+        permanent || version_number(number)? != -1,
+    )?;
     let records = match (permanent, version.is_live()) {
         (true, true) if version.is_readable => {
             return Err(Code::VersionNotSoftDeleted.because(format!("The {version} {SOFT_FIRST}")));
@@ -48,9 +66,17 @@ pub fn version(state: &State, request: &Request, subject: &str, number: &str) ->
         }
         (true, _) => tombstones(state, &[version]),
         (false, true) => {
-            let record = Stored { deleted: true, ..version.read()?.clone() }.record();
+            let record = Stored {
+                deleted: true,
+                ..version.read()?.clone()
+            }
+            .record();
             let is_last = state.versions(subject, false).nth_back(1).is_none();
-            if is_last { with_settings_reset(state, subject, record) } else { vec![record] }
+            if is_last {
+                with_settings_reset(state, subject, record)
+            } else {
+                vec![record]
+            }
         }
     };
     settings::check_writable(state, Some(subject))?;
@@ -59,14 +85,20 @@ pub fn version(state: &State, request: &Request, subject: &str, number: &str) ->
 }
 
 fn tombstones(state: &State, versions: &[&Version]) -> Vec<Record> {
-    let tombstones = versions.iter().flat_map(|version| state.tombstones(&version.stored.key()));
+    let tombstones = versions
+        .iter()
+        .flat_map(|version| state.tombstones(&version.stored.key()));
     state.id_mark().into_iter().chain(tombstones).collect()
 }
 
 /// A subject's settings go with its last live version.
 fn with_settings_reset(state: &State, subject: &str, deletion: Record) -> Vec<Record> {
-    let resets = [settings::CONFIG, settings::MODE].map(|setting| setting.tombstones(state, Some(subject)));
-    [deletion].into_iter().chain(resets.into_iter().flatten()).collect()
+    let resets =
+        [settings::CONFIG, settings::MODE].map(|setting| setting.tombstones(state, Some(subject)));
+    [deletion]
+        .into_iter()
+        .chain(resets.into_iter().flatten())
+        .collect()
 }
 
 /// A soft-deleted schema still decodes records, so it keeps its references from being deleted permanently.
@@ -76,7 +108,10 @@ fn check_unreferenced(
     permanent: bool,
     except: Option<&str>,
 ) -> Outcome<()> {
-    let mut referrers = state.find(By::Reference(version.stored.subject.clone(), version.stored.version));
+    let mut referrers = state.find(By::Reference(
+        version.stored.subject.clone(),
+        version.stored.version,
+    ));
     match referrers.find(|by| (permanent || by.is_live()) && except != Some(&by.stored.subject)) {
         Some(referrer) => {
             Err(Code::Referenced.because(format!("The {version} is referenced by {referrer}.")))

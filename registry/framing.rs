@@ -40,7 +40,9 @@ pub fn split<'a>(bytes: &'a [u8], header: Option<&'a [u8]>) -> Option<(SchemaId,
 }
 
 pub fn readable(payload: &[u8], has_indexes: bool) -> Option<String> {
-    as_json(payload).or_else(|| protobuf::readable(payload, has_indexes)).or_else(|| texts(payload))
+    as_json(payload)
+        .or_else(|| protobuf::readable(payload, has_indexes))
+        .or_else(|| texts(payload))
 }
 
 fn as_json(payload: &[u8]) -> Option<String> {
@@ -55,5 +57,7 @@ fn texts(payload: &[u8]) -> Option<String> {
         .flat_map(|chunk| chunk.valid().split(char::is_control))
         .filter(|text| text.len() >= TEXT_BYTES_MIN)
         .collect();
-    serde_json::to_string(&texts).ok().filter(|_| !texts.is_empty())
+    serde_json::to_string(&texts)
+        .ok()
+        .filter(|_| !texts.is_empty())
 }

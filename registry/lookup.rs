@@ -44,7 +44,9 @@ impl<'a> Shown<'a> {
     fn of(state: &State, request: &Request, version: &'a Version) -> Outcome<Self> {
         let stored = version.read()?;
         let parsed = match (request.text("format"), stored.kind()) {
-            ("serialized", PROTOBUF) => Some(references::parse(state, stored).map_err(invalid_schema)?),
+            ("serialized", PROTOBUF) => {
+                Some(references::parse(state, stored).map_err(invalid_schema)?)
+            }
             ("resolved", AVRO) if !stored.references().is_empty() => {
                 return Err(unsupported("format=resolved"));
             }
@@ -88,7 +90,10 @@ pub fn version<'a>(
 /// A version that holds the schema, and a readable one if there is any.
 pub fn schema<'a>(state: &'a State, name: &str, by: Option<By>) -> Outcome<&'a Version> {
     by.and_then(|by| {
-        state.find(by.clone()).rfind(|found| found.is_readable).or_else(|| state.find(by).next())
+        state
+            .find(by.clone())
+            .rfind(|found| found.is_readable)
+            .or_else(|| state.find(by).next())
     })
     .ok_or_else(|| Code::NoSchema.because(format!("Schema {name} not found")))
 }
@@ -99,7 +104,10 @@ pub fn show_version(state: &State, request: &Request, version: &Version) -> Outc
 
 pub fn show_schema(state: &State, request: &Request, version: &Version) -> Outcome {
     let asked = unqualified(request.text("subject"))?;
-    let used = state.versions(asked, true).rfind(|it| it.stored.id == version.stored.id).map(|it| &it.stored);
+    let used = state
+        .versions(asked, true)
+        .rfind(|it| it.stored.id == version.stored.id)
+        .map(|it| &it.stored);
     let shown = Shown {
         subject: used.map(|it| it.subject.as_str()),
         version: used.map(|it| it.version),
@@ -109,20 +117,26 @@ pub fn show_schema(state: &State, request: &Request, version: &Version) -> Outco
     if used.is_some() || shown.max_id.is_some() || matches!(shown.schema, Cow::Owned(_)) {
         return Ok(Answer::json(shown));
     }
-    Ok(Answer::text(String::from(&**version.shown.get_or_init(|| to_json(&shown).into()))))
+    Ok(Answer::text(String::from(
+        &**version.shown.get_or_init(|| to_json(&shown).into()),
+    )))
 }
 
 pub fn show_text(state: &State, request: &Request, version: &Version) -> Outcome {
-    Ok(Answer::text(Shown::of(state, request, version)?.schema.into()))
+    Ok(Answer::text(
+        Shown::of(state, request, version)?.schema.into(),
+    ))
 }
 
 pub fn schemas(state: &State, request: &Request) -> Outcome {
     let (with_deleted, latest_only) = (request.flag("deleted"), request.flag("latestOnly"));
-    let versions = state.subjects(request.subject_prefix()?).flat_map(|subject| {
-        let mut versions = state.versions(subject, with_deleted);
-        let latest = versions.next_back();
-        versions.take_while(|_| !latest_only).chain(latest)
-    });
+    let versions = state
+        .subjects(request.subject_prefix()?)
+        .flat_map(|subject| {
+            let mut versions = state.versions(subject, with_deleted);
+            let latest = versions.next_back();
+            versions.take_while(|_| !latest_only).chain(latest)
+        });
     let page = request.page(versions.filter(|version| version.is_readable))?;
     page.iter()
         .map(|version| Shown::of(state, request, version))
@@ -139,16 +153,28 @@ pub fn subjects(state: &State, request: &Request) -> Outcome {
 
 pub fn versions(state: &State, request: &Request, subject: &str) -> Outcome {
     latest(state, subject, is_listed(request, false))?;
-    let listed = state.versions(subject, true).filter(|version| is_listed(request, version.is_live()));
-    let sign =
-        |version: &Version| if request.flag("deletedAsNegative") && !version.is_live() { -1 } else { 1 };
-    request.page(listed.map(|version| sign(version) * version.stored.version)).map(Answer::json)
+    let listed = state
+        .versions(subject, true)
+        .filter(|version| is_listed(request, version.is_live()));
+    let sign = |version: &Version| {
+        if request.flag("deletedAsNegative") && !version.is_live() {
+            -1
+        } else {
+            1
+        }
+    };
+    request
+        .page(listed.map(|version| sign(version) * version.stored.version))
+        .map(Answer::json)
 }
 
 pub fn subjects_of(state: &State, request: &Request, schema: &Version) -> Outcome {
     let mut seen = BTreeSet::new();
-    let subjects = listed(state, request, By::Id(schema.stored.id)).map(|stored| stored.subject.as_str());
-    request.page(subjects.filter(|subject| seen.insert(*subject))).map(Answer::json)
+    let subjects =
+        listed(state, request, By::Id(schema.stored.id)).map(|stored| stored.subject.as_str());
+    request
+        .page(subjects.filter(|subject| seen.insert(*subject)))
+        .map(Answer::json)
 }
 
 pub fn versions_of(state: &State, request: &Request, schema: &Version) -> Outcome {
@@ -159,14 +185,32 @@ pub fn versions_of(state: &State, request: &Request, schema: &Version) -> Outcom
 }
 
 pub fn referrers(state: &State, request: &Request, to: &Version) -> Outcome {
-    let referrers = listed(state, request, By::Reference(to.stored.subject.clone(), to.stored.version));
-    request.page(referrers.map(|stored| stored.id).collect::<BTreeSet<_>>().into_iter()).map(Answer::json)
+    let referrers = listed(
+        state,
+        request,
+        By::Reference(to.stored.subject.clone(), to.stored.version),
+    );
+    request
+        .page(
+            referrers
+                .map(|stored| stored.id)
+                .collect::<BTreeSet<_>>()
+                .into_iter(),
+        )
+        .map(Answer::json)
 }
 
 fn listed<'a>(state: &'a State, request: &Request, by: By) -> impl Iterator<Item = &'a Stored> {
-    state.find(by).filter(|version| is_listed(request, version.is_live())).map(|version| &version.stored)
+    state
+        .find(by)
+        .filter(|version| is_listed(request, version.is_live()))
+        .map(|version| &version.stored)
 }
 
 fn is_listed(request: &Request, is_live: bool) -> bool {
-    if request.flag("deletedOnly") { !is_live } else { is_live || request.flag("deleted") }
+    if request.flag("deletedOnly") {
+        !is_live
+    } else {
+        is_live || request.flag("deleted")
+    }
 }

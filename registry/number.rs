@@ -12,13 +12,18 @@ pub fn float<T: Float>(text: &str) -> Option<T> {
     let number: T = text.parse().ok()?;
     let wide: f64 = number.into();
     let is_kept = if wide == 0.0 {
-        !text.split(['e', 'E']).next()?.contains(|it| matches!(it, '1'..='9'))
+        !text
+            .split(['e', 'E'])
+            .next()?
+            .contains(|it| matches!(it, '1'..='9'))
     } else if text.contains(['.', 'e', 'E']) {
         true
     } else {
         // Programs print a large value exactly, or with the fewest digits that identify it.
         let spellings = [format!("{wide:.0}"), wide.to_string(), number.to_string()];
-        spellings.iter().any(|it| it.trim_start_matches('-') == text.trim_start_matches(['-', '+', '0']))
+        spellings
+            .iter()
+            .any(|it| it.trim_start_matches('-') == text.trim_start_matches(['-', '+', '0']))
     };
     (is_kept && wide.is_finite()).then_some(number)
 }

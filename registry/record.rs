@@ -50,16 +50,27 @@ pub struct Key {
 
 impl Key {
     pub fn new(keytype: KeyType, subject: Option<&str>) -> Self {
-        Self { keytype, subject: subject.map(Into::into), version: None, magic: 0 }
+        Self {
+            keytype,
+            subject: subject.map(Into::into),
+            version: None,
+            magic: 0,
+        }
     }
 
     pub fn read(bytes: &[u8]) -> Option<Self> {
         let key: Self = serde_json::from_slice(bytes).ok()?;
-        Some(Self { magic: (key.keytype == KeyType::Schema).into(), ..key })
+        Some(Self {
+            magic: (key.keytype == KeyType::Schema).into(),
+            ..key
+        })
     }
 
     pub fn record(&self, value: &impl Serialize) -> Record {
-        Record { key: to_json(self), value: Some(to_json(value)) }
+        Record {
+            key: to_json(self),
+            value: Some(to_json(value)),
+        }
     }
 }
 
@@ -93,7 +104,11 @@ pub struct Stored {
 
 impl Stored {
     pub fn key(&self) -> Key {
-        Key { version: Some(self.version), magic: 1, ..Key::new(KeyType::Schema, Some(&self.subject)) }
+        Key {
+            version: Some(self.version),
+            magic: 1,
+            ..Key::new(KeyType::Schema, Some(&self.subject))
+        }
     }
 
     /// tabmq 0.5.0 would take the records of a text with [`NOTE`] for other messages. It refuses a version whose `deleted`
@@ -108,7 +123,8 @@ impl Stored {
     }
 
     pub fn guid(&self) -> Uuid {
-        self.guid.unwrap_or_else(|| digest(&self.schema, self.references()))
+        self.guid
+            .unwrap_or_else(|| digest(&self.schema, self.references()))
     }
 
     pub fn kind(&self) -> &str {
@@ -135,8 +151,16 @@ fn flag<'de, D: Deserializer<'de>>(input: D) -> Result<bool, D::Error> {
 /// The MD5 of a text and its references. Confluent makes a GUID from the text in this way.
 pub fn digest(text: &str, references: &[Reference]) -> Uuid {
     let mut md5 = Md5::new_with_prefix(text);
-    for Reference { name, subject, version } in references {
-        md5 = md5.chain_update(name).chain_update(subject).chain_update(version.to_be_bytes());
+    for Reference {
+        name,
+        subject,
+        version,
+    } in references
+    {
+        md5 = md5
+            .chain_update(name)
+            .chain_update(subject)
+            .chain_update(version.to_be_bytes());
     }
     Uuid::from_bytes(md5.finalize().into())
 }
@@ -153,14 +177,28 @@ pub fn is_set(value: &Value) -> bool {
 }
 
 pub fn first_set<'a>(fields: &Fields, names: &[&'a str]) -> Option<&'a str> {
-    names.iter().copied().find(|name| fields.get(*name).is_some_and(is_set))
+    names
+        .iter()
+        .copied()
+        .find(|name| fields.get(*name).is_some_and(is_set))
 }
 
 /// The id in a value that need not be valid JSON. Digits at its very end may be cut off, and don't count.
 pub fn salvaged_id(value: &[u8]) -> Option<i32> {
     let after_name = |rest: &str| {
-        let rest = rest.trim_start().strip_prefix(':')?.trim_start_matches([' ', '"']);
-        rest[..rest.find([',', '}', '"'])?].trim().parse().ok().filter(|id| *id > 0)
+        let rest = rest
+            .trim_start()
+            .strip_prefix(':')?
+            .trim_start_matches([' ', '"']);
+        rest[..rest.find([',', '}', '"'])?]
+            .trim()
+            .parse()
+            .ok()
+            .filter(|id| *id > 0)
     };
-    String::from_utf8_lossy(value).split("\"id\"").skip(1).filter_map(after_name).max()
+    String::from_utf8_lossy(value)
+        .split("\"id\"")
+        .skip(1)
+        .filter_map(after_name)
+        .max()
 }

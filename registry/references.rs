@@ -14,7 +14,11 @@ const IMPORTS_BYTES_MAX: usize = 4 << 20;
 
 pub fn check_size(imports: &[Import]) -> Result<(), String> {
     if imports.len() > IMPORTS_MAX
-        || imports.iter().map(|import| import.text.len()).sum::<usize>() > IMPORTS_BYTES_MAX
+        || imports
+            .iter()
+            .map(|import| import.text.len())
+            .sum::<usize>()
+            > IMPORTS_BYTES_MAX
     {
         return Err(format!(
             "The schema refers to more than {IMPORTS_MAX} schemas or {IMPORTS_BYTES_MAX} bytes."
@@ -23,24 +27,41 @@ pub fn check_size(imports: &[Import]) -> Result<(), String> {
     Ok(())
 }
 
-pub fn target<'a>(state: &'a State, to: &Reference, with_deleted: bool) -> Result<&'a Stored, String> {
-    let Reference { name, subject, version } = to;
-    let found = state.version(subject, *version, with_deleted).and_then(|found| found.read().ok());
+pub fn target<'a>(
+    state: &'a State,
+    to: &Reference,
+    with_deleted: bool,
+) -> Result<&'a Stored, String> {
+    let Reference {
+        name,
+        subject,
+        version,
+    } = to;
+    let found = state
+        .version(subject, *version, with_deleted)
+        .and_then(|found| found.read().ok());
     found.ok_or_else(|| {
-        format!("Version {version} of subject '{subject}' was not found for the reference '{name}'.")
+        format!(
+            "Version {version} of subject '{subject}' was not found for the reference '{name}'."
+        )
     })
 }
 
 pub fn parse(state: &State, stored: &Stored) -> Result<Parsed, String> {
-    let mut walk = Walk { state, names: BTreeSet::new(), imports: Vec::new() };
+    let mut walk = Walk {
+        state,
+        names: BTreeSet::new(),
+        imports: Vec::new(),
+    };
     walk.visit(stored, 0)?;
     Parsed::new(stored.kind(), &stored.schema, &walk.imports)
 }
 
 /// Another registry may have stored what this one cannot parse.
 pub fn parse_version(state: &State, version: &Version) -> Outcome<Parsed> {
-    parse(state, version.read()?)
-        .map_err(|reason| Code::InvalidSchema.because(format!("The stored {version} is invalid: {reason}")))
+    parse(state, version.read()?).map_err(|reason| {
+        Code::InvalidSchema.because(format!("The stored {version} is invalid: {reason}"))
+    })
 }
 
 struct Walk<'a> {
@@ -53,13 +74,18 @@ struct Walk<'a> {
 impl<'a> Walk<'a> {
     fn visit(&mut self, stored: &'a Stored, depth: usize) -> Result<(), String> {
         if depth > DEPTH_MAX {
-            return Err(format!("The references are nested more than {DEPTH_MAX} levels deep."));
+            return Err(format!(
+                "The references are nested more than {DEPTH_MAX} levels deep."
+            ));
         }
         for reference in stored.references() {
             if self.names.insert(&reference.name) {
                 let found = target(self.state, reference, true)?;
                 self.visit(found, depth + 1)?;
-                self.imports.push(Import { name: &reference.name, text: &found.schema });
+                self.imports.push(Import {
+                    name: &reference.name,
+                    text: &found.schema,
+                });
                 check_size(&self.imports)?;
             }
         }

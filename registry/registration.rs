@@ -32,8 +32,12 @@ pub fn register(state: &State, request: &Request, subject: &str) -> Outcome {
     }
     settings::check_writable(state, Some(subject))?;
     settings::check_no_contract(state, subject)?;
-    let next = state.latest(subject, true).map_or(Some(1), |latest| latest.stored.version.checked_add(1));
-    let version = number.or(next).ok_or_else(|| Code::InvalidVersion.because("All versions are used up."))?;
+    let next = state
+        .latest(subject, true)
+        .map_or(Some(1), |latest| latest.stored.version.checked_add(1));
+    let version = number
+        .or(next)
+        .ok_or_else(|| Code::InvalidVersion.because("All versions are used up."))?;
     let forbidden = |why| Err(Code::NotPermitted.because(format!("Subject '{subject}' {why}.")));
     let twin = match (settings::MODE.choice(state, Some(subject))?, id) {
         ("IMPORT", Some(id)) => candidate.check_import(id, version)?,
@@ -42,15 +46,31 @@ pub fn register(state: &State, request: &Request, subject: &str) -> Outcome {
             candidate.check_compatible()?;
             candidate.twin()
         }
-        _ => return forbidden("is not in IMPORT mode, so the registry chooses the id and the version"),
+        _ => {
+            return forbidden(
+                "is not in IMPORT mode, so the registry chooses the id and the version",
+            );
+        }
     };
     let schema = match twin {
-        Some(twin) => Stored { others: Fields::new(), deleted: false, ..twin.stored.clone() },
+        Some(twin) => Stored {
+            others: Fields::new(),
+            deleted: false,
+            ..twin.stored.clone()
+        },
         None => candidate.into_new(id.map_or_else(|| state.next_id(), Ok)?),
     };
-    let stored = Stored { subject: subject.into(), version, ..schema };
+    let stored = Stored {
+        subject: subject.into(),
+        version,
+        ..schema
+    };
     let record = stored.record();
-    if record.value.as_ref().is_some_and(|value| value.len() > VALUE_BYTES_MAX) {
+    if record
+        .value
+        .as_ref()
+        .is_some_and(|value| value.len() > VALUE_BYTES_MAX)
+    {
         return Err(invalid_schema(format!(
             "Its record in _schemas is longer than {VALUE_BYTES_MAX} bytes."
         )));
@@ -122,20 +142,30 @@ struct Candidate<'a> {
 impl<'a> Candidate<'a> {
     fn new(state: &'a State, request: &Request, subject: &'a str) -> Outcome<Self> {
         let mut body: Body = request.json()?;
-        let contract = ["metadata", "ruleSet", "schemaTagsToAdd", "schemaTagsToRemove"];
+        let contract = [
+            "metadata",
+            "ruleSet",
+            "schemaTagsToAdd",
+            "schemaTagsToRemove",
+        ];
         if let Some(name) = first_set(&body.others, &contract) {
             return Err(unsupported(&format!("data contracts ({name})")));
         }
-        let with_deleted =
-            request.flag("deleted") || matches!(settings::MODE.choice(state, Some(subject)), Ok("IMPORT"));
+        let with_deleted = request.flag("deleted")
+            || matches!(settings::MODE.choice(state, Some(subject)), Ok("IMPORT"));
         for to in body.references.iter_mut().flatten() {
             to.subject = subject_name(&to.subject)?.into();
-            to.version = references::target(state, to, with_deleted).map_err(invalid_schema)?.version;
+            to.version = references::target(state, to, with_deleted)
+                .map_err(invalid_schema)?
+                .version;
         }
         let schema = body.schema.filter(|text| !text.trim().is_empty());
         let mut sent = Stored {
-            schema: schema.ok_or_else(|| invalid_schema("The field 'schema' is missing or empty.".into()))?,
-            schema_type: body.schema_type.filter(|kind| !kind.is_empty() && kind != AVRO),
+            schema: schema
+                .ok_or_else(|| invalid_schema("The field 'schema' is missing or empty.".into()))?,
+            schema_type: body
+                .schema_type
+                .filter(|kind| !kind.is_empty() && kind != AVRO),
             references: body.references.filter(|references| !references.is_empty()),
             ..Stored::default()
         };
@@ -144,7 +174,8 @@ impl<'a> Candidate<'a> {
         let mut parsed = references::parse(state, &sent).map_err(invalid_schema)?;
         // An imported id has records already.
         let new_protobuf = parsed.protobuf().filter(|_| id.is_none());
-        let is_renumbered = request.flag("normalize") && new_protobuf.is_some_and(|it| it.declares_entries());
+        let is_renumbered =
+            request.flag("normalize") && new_protobuf.is_some_and(|it| it.declares_entries());
         let is_file = !is_renumbered && !sent.schema.starts_with(protobuf::NOTE);
         if let Some(text) = new_protobuf.and_then(|it| it.as_meant(is_renumbered)) {
             sent.schema = text;
@@ -153,18 +184,34 @@ impl<'a> Candidate<'a> {
         let normalize = request.flag("normalize") || settings::normalizes(state, subject);
         let identity = digest(&parsed.identity(normalize), &[]);
         let text = parsed.text();
-        Ok(Self { state, subject, sent, id, number, text, parsed, normalize, is_file, identity })
+        Ok(Self {
+            state,
+            subject,
+            sent,
+            id,
+            number,
+            text,
+            parsed,
+            normalize,
+            is_file,
+            identity,
+        })
     }
 
     /// False for an equal text of 0.5.0, whose id counts the entries that this schema does not.
     fn counts_like(&self, known: &Stored) -> bool {
         let is_old = |parsed: Parsed| parsed.protobuf().is_some_and(protobuf::Schema::is_old);
-        !self.text.starts_with(protobuf::NOTE) || !references::parse(self.state, known).is_ok_and(is_old)
+        !self.text.starts_with(protobuf::NOTE)
+            || !references::parse(self.state, known).is_ok_and(is_old)
     }
 
     fn is_spelled_like(&self, Version { stored, .. }: &Version) -> bool {
-        [&self.text, &self.sent.schema, self.text.trim_start_matches(protobuf::NOTE)]
-            .contains(&&*stored.schema)
+        [
+            &self.text,
+            &self.sent.schema,
+            self.text.trim_start_matches(protobuf::NOTE),
+        ]
+        .contains(&&*stored.schema)
             && stored.kind() == self.sent.kind()
             && stored.references() == self.sent.references()
     }
@@ -189,7 +236,10 @@ impl<'a> Candidate<'a> {
         version.stored.kind() == self.sent.kind()
             && cached.get().or_else(computed) == Some(&self.identity)
             && self.parsed.protobuf().is_none_or(|ours| {
-                parsed.as_ref().and_then(Parsed::protobuf).is_some_and(|it| ours.may_use(it, is_lookup))
+                parsed
+                    .as_ref()
+                    .and_then(Parsed::protobuf)
+                    .is_some_and(|it| ours.may_use(it, is_lookup))
             })
     }
 
@@ -217,9 +267,18 @@ impl<'a> Candidate<'a> {
 
     /// A version of any subject whose id this schema shares.
     fn twin(&self) -> Option<&'a Version> {
-        let by = |text: &str| By::Fingerprint(fingerprint(self.sent.kind(), text, self.sent.references()));
-        let similar = self.state.find(by(&self.text)).chain(self.state.find(by(&self.sent.schema)));
-        let deleted = self.state.versions(self.subject, true).rev().filter(|known| !known.is_live());
+        let by = |text: &str| {
+            By::Fingerprint(fingerprint(self.sent.kind(), text, self.sent.references()))
+        };
+        let similar = self
+            .state
+            .find(by(&self.text))
+            .chain(self.state.find(by(&self.sent.schema)));
+        let deleted = self
+            .state
+            .versions(self.subject, true)
+            .rev()
+            .filter(|known| !known.is_live());
         deleted.chain(similar).find(|known| {
             !known.stored.has_contract() && self.equals(known) && self.counts_like(&known.stored)
         })
@@ -227,13 +286,17 @@ impl<'a> Candidate<'a> {
 
     /// An import overwrites nothing. Returns a version that has the id already.
     fn check_import(&self, id: i32, number: i32) -> Outcome<Option<&'a Version>> {
-        if let Some(taken) = self.state.version(self.subject, number, true).filter(|old| old.stored.id != id)
+        if let Some(taken) = self
+            .state
+            .version(self.subject, number, true)
+            .filter(|old| old.stored.id != id)
         {
             return Err(Code::NotPermitted.because(format!("The {taken} exists with another id.")));
         }
         match self.state.find(By::Id(id)).next_back() {
             Some(other) if other.stored.has_contract() || !self.equals(other) => {
-                Err(Code::NotPermitted.because(format!("The id {id} belongs to another schema, {other}.")))
+                Err(Code::NotPermitted
+                    .because(format!("The id {id} belongs to another schema, {other}.")))
             }
             twin => Ok(twin),
         }
@@ -261,16 +324,26 @@ impl<'a> Candidate<'a> {
             _ => 1,
         };
         let mut messages = Vec::new();
-        for version in only.into_iter().chain(self.state.versions(self.subject, false).rev()).take(count) {
+        for version in only
+            .into_iter()
+            .chain(self.state.versions(self.subject, false).rev())
+            .take(count)
+        {
             let old = references::parse_version(self.state, version)?;
             let old = (&old, &*format!("version {}", version.stored.version));
             let new = (&self.parsed, "the new schema");
-            for (unless, (reader, reads), (writer, wrote)) in [("FORWARD", new, old), ("BACKWARD", old, new)]
+            for (unless, (reader, reads), (writer, wrote)) in
+                [("FORWARD", new, old), ("BACKWARD", old, new)]
             {
                 if level.starts_with(unless) {
                     continue;
                 }
-                for Problem { code, path, message } in reader.problems(writer).map_err(invalid_schema)? {
+                for Problem {
+                    code,
+                    path,
+                    message,
+                } in reader.problems(writer).map_err(invalid_schema)?
+                {
                     let at = if path.is_empty() { "" } else { " at " };
                     messages.push(format!(
                         "{code}{at}{path}, when {reads} reads data of {wrote} ({level}): {message}"
@@ -285,7 +358,11 @@ impl<'a> Candidate<'a> {
     }
 
     fn into_new(self, id: i32) -> Stored {
-        let mut stored = Stored { id, schema: self.text, ..self.sent };
+        let mut stored = Stored {
+            id,
+            schema: self.text,
+            ..self.sent
+        };
         // A text such as `{"type":"string"}` is both Avro and JSON Schema, but a GUID must name one schema.
         if self.state.find(By::Guid(stored.guid())).next().is_some() {
             stored.guid = Some(digest(&format!("{id} {}", stored.guid()), &[]));

@@ -17,22 +17,35 @@ pub struct Request<'a> {
 impl<'a> Request<'a> {
     pub fn new(url: &'a str, body: &'a [u8]) -> Outcome<Self> {
         if body.len() > BODY_BYTES_MAX {
-            return Err(Code::TooLarge.because(format!("The request is longer than {BODY_BYTES_MAX} bytes.")));
+            return Err(Code::TooLarge.because(format!(
+                "The request is longer than {BODY_BYTES_MAX} bytes."
+            )));
         }
         let (path, query) = url.split_once('?').unwrap_or((url, ""));
-        let path: Option<_> = path.trim_matches('/').split('/').map(percent_decoded).collect();
+        let path: Option<_> = path
+            .trim_matches('/')
+            .split('/')
+            .map(percent_decoded)
+            .collect();
         let parameters = query.split('&').filter_map(|pair| pair.split_once('='));
-        let parameters =
-            parameters.map(|(name, value)| Some((name, percent_decoded(&value.replace('+', " "))?)));
+        let parameters = parameters
+            .map(|(name, value)| Some((name, percent_decoded(&value.replace('+', " "))?)));
         let (path, parameters) = path
             .zip(parameters.collect())
             .ok_or_else(|| Code::BadRequest.because("The URL is not percent-encoded UTF-8."))?;
-        Ok(Self { path, parameters, body })
+        Ok(Self {
+            path,
+            parameters,
+            body,
+        })
     }
 
     /// Empty if the parameter is absent.
     pub fn text(&self, name: &str) -> &str {
-        self.parameters.iter().find(|(key, _)| *key == name).map_or("", |(_, value)| value)
+        self.parameters
+            .iter()
+            .find(|(key, _)| *key == name)
+            .map_or("", |(_, value)| value)
     }
 
     pub fn flag(&self, name: &str) -> bool {
@@ -54,19 +67,27 @@ impl<'a> Request<'a> {
                 Err(_) => Err(Code::BadRequest.because(format!("The {name} must be an integer."))),
             },
         };
-        Ok(items.skip(count("offset")?.unwrap_or(0)).take(count("limit")?.unwrap_or(usize::MAX)).collect())
+        Ok(items
+            .skip(count("offset")?.unwrap_or(0))
+            .take(count("limit")?.unwrap_or(usize::MAX))
+            .collect())
     }
 
     pub fn json<T: DeserializeOwned>(&self) -> Outcome<T> {
-        serde_json::from_slice(self.body)
-            .map_err(|error| Code::BadRequest.because(format!("The request's JSON is invalid: {error}.")))
+        serde_json::from_slice(self.body).map_err(|error| {
+            Code::BadRequest.because(format!("The request's JSON is invalid: {error}."))
+        })
     }
 }
 
 /// Removes the name of the default context, and refuses any other.
 pub fn unqualified(name: &str) -> Outcome<&str> {
     let name = name.strip_prefix(":.:").unwrap_or(name);
-    if name.starts_with(":.") { Err(unsupported("schema contexts")) } else { Ok(name) }
+    if name.starts_with(":.") {
+        Err(unsupported("schema contexts"))
+    } else {
+        Ok(name)
+    }
 }
 
 pub fn subject_name(name: &str) -> Outcome<&str> {
@@ -84,8 +105,9 @@ pub fn version_number(text: &str) -> Outcome<i32> {
     match text.parse() {
         Ok(number @ (-1 | 1..)) => Ok(number),
         _ if text.eq_ignore_ascii_case("latest") => Ok(-1),
-        _ => Err(Code::InvalidVersion
-            .because(format!("The version must be a positive integer or 'latest', not '{text}'."))),
+        _ => Err(Code::InvalidVersion.because(format!(
+            "The version must be a positive integer or 'latest', not '{text}'."
+        ))),
     }
 }
 
@@ -94,7 +116,11 @@ pub fn percent_decoded(text: &str) -> Option<String> {
     let mut decoded = Vec::with_capacity(text.len());
     while let Some(byte) = bytes.next() {
         let mut digit = || char::from(bytes.next()?).to_digit(16);
-        decoded.push(if byte == b'%' { (digit()? * 16 + digit()?) as u8 } else { byte });
+        decoded.push(if byte == b'%' {
+            (digit()? * 16 + digit()?) as u8
+        } else {
+            byte
+        });
     }
     String::from_utf8(decoded).ok()
 }

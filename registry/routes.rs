@@ -10,17 +10,22 @@ use crate::{deletion, lookup, registration, settings};
 
 pub fn handle(state: &State, method: &str, url: &str, body: &[u8]) -> Answer {
     let method = if method == "HEAD" { "GET" } else { method };
-    Request::new(url, body).and_then(|request| route(state, method, &request)).unwrap_or_else(Answer::from)
+    Request::new(url, body)
+        .and_then(|request| route(state, method, &request))
+        .unwrap_or_else(Answer::from)
 }
 
 fn route(state: &State, method: &str, request: &Request) -> Outcome {
     unqualified(request.text("subject"))?;
     let path: Vec<_> = request.path.iter().map(String::as_str).collect();
-    let subject =
-        |name| subject_name(name).and_then(|name| settings::check_no_alias(state, name).map(|()| name));
+    let subject = |name| {
+        subject_name(name).and_then(|name| settings::check_no_alias(state, name).map(|()| name))
+    };
     let scope = || path.get(1).copied().map(subject_name).transpose();
-    let version = |name, number| lookup::version(state, subject(name)?, number, request.flag("deleted"));
-    let by_id = |id: &str| lookup::schema(state, id, id.parse().ok().filter(|id| *id > 0).map(By::Id));
+    let version =
+        |name, number| lookup::version(state, subject(name)?, number, request.flag("deleted"));
+    let by_id =
+        |id: &str| lookup::schema(state, id, id.parse().ok().filter(|id| *id > 0).map(By::Id));
     let by_guid = |guid: &str| lookup::schema(state, guid, guid.parse().ok().map(By::Guid));
     match (method, &path[..]) {
         ("GET" | "POST", [""]) => Ok(Answer::json(json!({}))),
@@ -29,18 +34,24 @@ fn route(state: &State, method: &str, request: &Request) -> Outcome {
         ("GET", ["schemas", "types"]) => Ok(Answer::json([JSON, PROTOBUF, AVRO])),
         ("GET", ["schemas", "ids", id]) => lookup::show_schema(state, request, by_id(id)?),
         ("GET", ["schemas", "ids", id, "schema"]) => lookup::show_text(state, request, by_id(id)?),
-        ("GET", ["schemas", "ids", id, "subjects"]) => lookup::subjects_of(state, request, by_id(id)?),
-        ("GET", ["schemas", "ids", id, "versions"]) => lookup::versions_of(state, request, by_id(id)?),
-        ("GET", ["schemas", "guids", guid]) => lookup::show_schema(state, request, by_guid(guid)?),
-        ("GET", ["schemas", "guids", guid, "ids"]) => {
-            Ok(Answer::json(json!([{ "context": ".", "id": by_guid(guid)?.stored.id }])))
+        ("GET", ["schemas", "ids", id, "subjects"]) => {
+            lookup::subjects_of(state, request, by_id(id)?)
         }
+        ("GET", ["schemas", "ids", id, "versions"]) => {
+            lookup::versions_of(state, request, by_id(id)?)
+        }
+        ("GET", ["schemas", "guids", guid]) => lookup::show_schema(state, request, by_guid(guid)?),
+        ("GET", ["schemas", "guids", guid, "ids"]) => Ok(Answer::json(
+            json!([{ "context": ".", "id": by_guid(guid)?.stored.id }]),
+        )),
 
         ("GET", ["subjects"]) => lookup::subjects(state, request),
         ("POST", ["subjects", name]) => registration::look_up(state, request, subject(name)?),
         ("DELETE", ["subjects", name]) => deletion::subject(state, request, subject(name)?),
         ("GET", ["subjects", name, "versions"]) => lookup::versions(state, request, subject(name)?),
-        ("POST", ["subjects", name, "versions"]) => registration::register(state, request, subject(name)?),
+        ("POST", ["subjects", name, "versions"]) => {
+            registration::register(state, request, subject(name)?)
+        }
         ("GET", ["subjects", name, "versions", number]) => {
             lookup::show_version(state, request, version(name, number)?)
         }
@@ -76,18 +87,21 @@ fn route(state: &State, method: &str, request: &Request) -> Outcome {
         ("PUT", ["mode"] | ["mode", _]) => settings::put_mode(state, request, scope()?),
         ("DELETE", ["mode"] | ["mode", _]) => settings::MODE.delete(state, scope()?),
 
-        ("GET", ["v1", "metadata", "version"]) => {
-            Ok(Answer::json(json!({ "version": env!("CARGO_PKG_VERSION"), "commitId": "unknown" })))
-        }
+        ("GET", ["v1", "metadata", "version"]) => Ok(Answer::json(
+            json!({ "version": env!("CARGO_PKG_VERSION"), "commitId": "unknown" }),
+        )),
         ("GET", ["contexts"]) => Ok(Answer::json(["."])),
         (_, ["contexts", ..]) => Err(unsupported("schema contexts")),
         (_, ["exporters", ..]) => Err(unsupported("exporters")),
-        (_, ["dek-registry", ..] | ["subjects", _, "metadata"] | ["subjects", _, "versions", _, "tags"]) => {
-            Err(unsupported("data contracts"))
-        }
-        _ => {
-            Err(Code::NoRoute
-                .because(format!("The schema registry has no route {method} /{}.", path.join("/"))))
-        }
+        (
+            _,
+            ["dek-registry", ..]
+            | ["subjects", _, "metadata"]
+            | ["subjects", _, "versions", _, "tags"],
+        ) => Err(unsupported("data contracts")),
+        _ => Err(Code::NoRoute.because(format!(
+            "The schema registry has no route {method} /{}.",
+            path.join("/")
+        ))),
     }
 }

@@ -26,19 +26,29 @@ macro_rules! dispatch {
 impl Parsed {
     pub fn new(kind: &str, text: &str, imports: &[Import]) -> Result<Self, String> {
         if text.len() > SCHEMA_BYTES_MAX {
-            return Err(format!("The schema is longer than {SCHEMA_BYTES_MAX} bytes."));
+            return Err(format!(
+                "The schema is longer than {SCHEMA_BYTES_MAX} bytes."
+            ));
         }
         references::check_size(imports)?;
         match kind {
             AVRO => Format::parse(text, imports).map(Box::new).map(Self::Avro),
             JSON => Format::parse(text, imports).map(Box::new).map(Self::Json),
-            PROTOBUF => Format::parse(text, imports).map(Box::new).map(Self::Protobuf),
-            _ => Err(format!("The schema's type must be AVRO, JSON or PROTOBUF, not {kind}.")),
+            PROTOBUF => Format::parse(text, imports)
+                .map(Box::new)
+                .map(Self::Protobuf),
+            _ => Err(format!(
+                "The schema's type must be AVRO, JSON or PROTOBUF, not {kind}."
+            )),
         }
     }
 
     pub fn protobuf(&self) -> Option<&protobuf::Schema> {
-        if let Self::Protobuf(schema) = self { Some(schema) } else { None }
+        if let Self::Protobuf(schema) = self {
+            Some(schema)
+        } else {
+            None
+        }
     }
 
     pub fn text(&self) -> String {
@@ -47,7 +57,11 @@ impl Parsed {
 
     /// What is accepted, although it is wrong.
     pub fn warnings(&self) -> Vec<String> {
-        if let Self::Avro(schema) = self { schema.warnings() } else { Vec::new() }
+        if let Self::Avro(schema) = self {
+            schema.warnings()
+        } else {
+            Vec::new()
+        }
     }
 
     pub fn identity(&self, normalize: bool) -> String {

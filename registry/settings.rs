@@ -43,62 +43,101 @@ pub const MODE: Setting = Setting {
     invalid: Code::InvalidMode,
 };
 
-const CONTRACT_CONFIGS: &[&str] =
-    &["compatibilityGroup", "defaultMetadata", "overrideMetadata", "defaultRuleSet", "overrideRuleSet"];
+const CONTRACT_CONFIGS: &[&str] = &[
+    "compatibilityGroup",
+    "defaultMetadata",
+    "overrideMetadata",
+    "defaultRuleSet",
+    "overrideRuleSet",
+];
 
 impl Setting {
     /// The choice in effect. It fails for one that only another registry knows.
     pub fn choice(&self, state: &State, subject: Option<&str>) -> Outcome<&'static str> {
-        self.inherited(state, subject, self.field).map_or(Ok(self.fallback(state)), |value| self.parse(value))
+        self.inherited(state, subject, self.field)
+            .map_or(Ok(self.fallback(state)), |value| self.parse(value))
     }
 
     pub fn get(&self, state: &State, request: &Request, subject: Option<&str>) -> Outcome {
-        let inherits = request.flag("defaultToGlobal") && state.settings(self.keytype, subject).is_none();
+        let inherits =
+            request.flag("defaultToGlobal") && state.settings(self.keytype, subject).is_none();
         self.show(state, subject.filter(|_| !inherits), self.missing)
     }
 
     pub fn delete(&self, state: &State, subject: Option<&str>) -> Outcome {
-        Ok(self.show(state, subject, Code::NoSubject)?.storing(self.tombstones(state, subject)))
+        Ok(self
+            .show(state, subject, Code::NoSubject)?
+            .storing(self.tombstones(state, subject)))
     }
 
     pub fn tombstones(&self, state: &State, subject: Option<&str>) -> Vec<Record> {
         let stored = state.settings(self.keytype, subject);
-        stored.map(|_| state.tombstones(&Key::new(self.keytype, subject))).unwrap_or_default()
+        stored
+            .map(|_| state.tombstones(&Key::new(self.keytype, subject)))
+            .unwrap_or_default()
     }
 
-    fn inherited<'a>(&self, state: &'a State, subject: Option<&str>, field: &str) -> Option<&'a Value> {
-        let of = |scope| state.settings(self.keytype, scope)?.get(field).filter(|value| !value.is_null());
+    fn inherited<'a>(
+        &self,
+        state: &'a State,
+        subject: Option<&str>,
+        field: &str,
+    ) -> Option<&'a Value> {
+        let of = |scope| {
+            state
+                .settings(self.keytype, scope)?
+                .get(field)
+                .filter(|value| !value.is_null())
+        };
         of(subject).or_else(|| of(None))
     }
 
     fn fallback(&self, state: &State) -> &'static str {
-        state.default_level.filter(|_| self.keytype == KeyType::Config).unwrap_or(self.choices[0])
+        state
+            .default_level
+            .filter(|_| self.keytype == KeyType::Config)
+            .unwrap_or(self.choices[0])
     }
 
     pub fn parse(&self, value: &Value) -> Outcome<&'static str> {
         let Self { noun, choices, .. } = self;
-        let found = choices.iter().find(|choice| choice.eq_ignore_ascii_case(value.as_str().unwrap_or("")));
+        let found = choices
+            .iter()
+            .find(|choice| choice.eq_ignore_ascii_case(value.as_str().unwrap_or("")));
         found.copied().ok_or_else(|| {
-            self.invalid.because(format!("Invalid {noun} {value}. Use one of {}.", choices.join(", ")))
+            self.invalid.because(format!(
+                "Invalid {noun} {value}. Use one of {}.",
+                choices.join(", ")
+            ))
         })
     }
 
     fn show(&self, state: &State, subject: Option<&str>, missing: Code) -> Outcome {
         let stored = state.settings(self.keytype, subject);
         if let (Some(subject), None) = (subject, stored) {
-            return Err(missing.because(format!("Subject '{subject}' has no {} of its own.", self.noun)));
+            return Err(missing.because(format!(
+                "Subject '{subject}' has no {} of its own.",
+                self.noun
+            )));
         }
         let mut fields = stored.cloned().unwrap_or_default();
-        fields
-            .retain(|name, value| !value.is_null() && !["subject", "offset", "ts"].contains(&name.as_str()));
+        fields.retain(|name, value| {
+            !value.is_null() && !["subject", "offset", "ts"].contains(&name.as_str())
+        });
         let choice = self.inherited(state, subject, self.field).cloned();
-        fields.insert(self.field.into(), choice.unwrap_or_else(|| self.fallback(state).into()));
+        fields.insert(
+            self.field.into(),
+            choice.unwrap_or_else(|| self.fallback(state).into()),
+        );
         Ok(Answer::json(fields))
     }
 
     /// The stored fields with another choice.
     fn updated(&self, state: &State, subject: Option<&str>, choice: &str) -> Fields {
-        let mut fields = state.settings(self.keytype, subject).cloned().unwrap_or_default();
+        let mut fields = state
+            .settings(self.keytype, subject)
+            .cloned()
+            .unwrap_or_default();
         fields.insert(self.field.into(), choice.into());
         fields
     }
@@ -127,14 +166,19 @@ pub fn put_config(state: &State, request: &Request, subject: Option<&str>) -> Ou
     };
     let mut fields = CONFIG.updated(state, subject, level);
     fields.extend(normalize.clone());
-    let body: Fields = normalize.into_iter().chain([("compatibility".into(), level.into())]).collect();
+    let body: Fields = normalize
+        .into_iter()
+        .chain([("compatibility".into(), level.into())])
+        .collect();
     Ok(Answer::json(body).storing(vec![Key::new(KeyType::Config, subject).record(&fields)]))
 }
 
 pub fn put_mode(state: &State, request: &Request, subject: Option<&str>) -> Outcome {
     let mode = match request.json::<Fields>()?.get("mode") {
         Some(Value::Null) => {
-            return Ok(Answer::json(json!({ "mode": null })).storing(MODE.tombstones(state, subject)));
+            return Ok(
+                Answer::json(json!({ "mode": null })).storing(MODE.tombstones(state, subject))
+            );
         }
         given => MODE.parse(given.unwrap_or(&Value::Null))?,
     };
@@ -144,21 +188,27 @@ pub fn put_mode(state: &State, request: &Request, subject: Option<&str>) -> Outc
         && !matches!(MODE.choice(state, subject), Ok("IMPORT"))
         && subject.map_or_else(|| state.subjects("").any(is_live), is_live)
     {
-        return Err(Code::NotPermitted.because("Schemas exist already, so IMPORT mode needs ?force=true."));
+        return Err(
+            Code::NotPermitted.because("Schemas exist already, so IMPORT mode needs ?force=true.")
+        );
     }
     let record = Key::new(KeyType::Mode, subject).record(&MODE.updated(state, subject, mode));
     Ok(Answer::json(json!({ "mode": mode })).storing(vec![record]))
 }
 
 pub fn normalizes(state: &State, subject: &str) -> bool {
-    CONFIG.inherited(state, Some(subject), "normalize").is_some_and(is_set)
+    CONFIG
+        .inherited(state, Some(subject), "normalize")
+        .is_some_and(is_set)
 }
 
 pub fn check_writable(state: &State, subject: Option<&str>) -> Outcome<()> {
     if MODE.choice(state, subject)?.starts_with("READONLY")
         || matches!(MODE.choice(state, None), Ok("READONLY_OVERRIDE"))
     {
-        let scope = subject.map_or("The registry".into(), |subject| format!("Subject '{subject}'"));
+        let scope = subject.map_or("The registry".into(), |subject| {
+            format!("Subject '{subject}'")
+        });
         return Err(Code::NotPermitted.because(format!("{scope} is in read-only mode.")));
     }
     Ok(())
@@ -166,16 +216,26 @@ pub fn check_writable(state: &State, subject: Option<&str>) -> Outcome<()> {
 
 /// Another registry may have stored an alias.
 pub fn check_no_alias(state: &State, subject: &str) -> Outcome<()> {
-    match state.settings(KeyType::Config, Some(subject)).and_then(|fields| first_set(fields, &["alias"])) {
-        Some(_) => Err(unsupported(&format!("subject aliases, and the config of '{subject}' has one"))),
+    match state
+        .settings(KeyType::Config, Some(subject))
+        .and_then(|fields| first_set(fields, &["alias"]))
+    {
+        Some(_) => Err(unsupported(&format!(
+            "subject aliases, and the config of '{subject}' has one"
+        ))),
         None => Ok(()),
     }
 }
 
 /// In the registry that stored a contract, a new version inherits it from the config or the latest version.
 pub fn check_no_contract(state: &State, subject: &str) -> Outcome<()> {
-    if CONTRACT_CONFIGS.iter().any(|name| CONFIG.inherited(state, Some(subject), name).is_some_and(is_set))
-        || state.latest(subject, false).is_some_and(|latest| latest.stored.has_contract())
+    if CONTRACT_CONFIGS.iter().any(|name| {
+        CONFIG
+            .inherited(state, Some(subject), name)
+            .is_some_and(is_set)
+    }) || state
+        .latest(subject, false)
+        .is_some_and(|latest| latest.stored.has_contract())
     {
         return Err(unsupported(&format!(
             "data contracts, and the config or latest version of '{subject}' has one"

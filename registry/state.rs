@@ -45,7 +45,11 @@ impl Version {
 
 impl std::fmt::Display for Version {
     fn fmt(&self, f: &mut std::fmt::Formatter) -> std::fmt::Result {
-        write!(f, "version {} of subject '{}'", self.stored.version, self.stored.subject)
+        write!(
+            f,
+            "version {} of subject '{}'",
+            self.stored.version, self.stored.subject
+        )
     }
 }
 
@@ -62,10 +66,19 @@ impl By {
     fn all(version: &Version) -> impl Iterator<Item = (Self, u64)> {
         let stored = &version.stored;
         let fingerprint = fingerprint(stored.kind(), &stored.schema, stored.references());
-        [Self::Id(stored.id), Self::Guid(version.guid), Self::Fingerprint(fingerprint)]
-            .into_iter()
-            .chain(stored.references().iter().map(|to| Self::Reference(to.subject.clone(), to.version)))
-            .map(|by| (by, version.position))
+        [
+            Self::Id(stored.id),
+            Self::Guid(version.guid),
+            Self::Fingerprint(fingerprint),
+        ]
+        .into_iter()
+        .chain(
+            stored
+                .references()
+                .iter()
+                .map(|to| Self::Reference(to.subject.clone(), to.version)),
+        )
+        .map(|by| (by, version.position))
     }
 }
 
@@ -87,12 +100,18 @@ pub struct State {
 impl State {
     /// In the order of their records, including the soft-deleted ones.
     pub fn find(&self, by: By) -> impl DoubleEndedIterator<Item = &Version> {
-        self.index.range((by.clone(), 0)..=(by, u64::MAX)).map(|(_, version)| &**version)
+        self.index
+            .range((by.clone(), 0)..=(by, u64::MAX))
+            .map(|(_, version)| &**version)
     }
 
     pub fn subjects<'a>(&'a self, prefix: &'a str) -> impl Iterator<Item = &'a str> {
-        let following = self.subjects.range::<str, _>((Bound::Included(prefix), Bound::Unbounded));
-        following.map(|(name, _)| name.as_str()).take_while(move |name| name.starts_with(prefix))
+        let following = self
+            .subjects
+            .range::<str, _>((Bound::Included(prefix), Bound::Unbounded));
+        following
+            .map(|(name, _)| name.as_str())
+            .take_while(move |name| name.starts_with(prefix))
     }
 
     /// Oldest first.
@@ -101,8 +120,13 @@ impl State {
         subject: &str,
         with_deleted: bool,
     ) -> impl DoubleEndedIterator<Item = &'a Version> + use<'a> {
-        let all = self.subjects.get(subject).into_iter().flat_map(BTreeMap::values);
-        all.map(Rc::as_ref).filter(move |version| with_deleted || version.is_live())
+        let all = self
+            .subjects
+            .get(subject)
+            .into_iter()
+            .flat_map(BTreeMap::values);
+        all.map(Rc::as_ref)
+            .filter(move |version| with_deleted || version.is_live())
     }
 
     pub fn latest(&self, subject: &str, with_deleted: bool) -> Option<&Version> {
@@ -114,7 +138,8 @@ impl State {
         if number == -1 {
             return self.latest(subject, with_deleted);
         }
-        Some(&**self.subjects.get(subject)?.get(&number)?).filter(|version| with_deleted || version.is_live())
+        Some(&**self.subjects.get(subject)?.get(&number)?)
+            .filter(|version| with_deleted || version.is_live())
     }
 
     pub fn settings(&self, keytype: KeyType, subject: Option<&str>) -> Option<&Fields> {
@@ -127,29 +152,41 @@ impl State {
 
     /// Fails while an unreadable record could hold any id.
     pub fn next_id(&self) -> Outcome<i32> {
-        self.find(By::Id(UNKNOWN_ID)).try_for_each(|version| version.read().map(drop))?;
-        self.highest_id.checked_add(1).ok_or_else(|| Code::Store.because("All schema ids are used up."))
+        self.find(By::Id(UNKNOWN_ID))
+            .try_for_each(|version| version.read().map(drop))?;
+        self.highest_id
+            .checked_add(1)
+            .ok_or_else(|| Code::Store.because("All schema ids are used up."))
     }
 
     /// The record that keeps the highest id taken once its schema is compacted away, unless it is stored already.
     pub fn id_mark(&self) -> Option<Record> {
-        (self.marked_id < self.highest_id)
-            .then(|| Key::new(KeyType::Noop, Some(HIGHEST_ID)).record(&json!({ "id": self.highest_id })))
+        (self.marked_id < self.highest_id).then(|| {
+            Key::new(KeyType::Noop, Some(HIGHEST_ID)).record(&json!({ "id": self.highest_id }))
+        })
     }
 
     pub fn tombstones(&self, key: &Key) -> Vec<Record> {
         let key = to_json(key);
         let others = self.spellings.get(&key).into_iter().flatten().cloned();
-        others.chain([key]).map(|key| Record { key, value: None }).collect()
+        others
+            .chain([key])
+            .map(|key| Record { key, value: None })
+            .collect()
     }
 
     pub fn apply(&mut self, key_bytes: &[u8], value: Option<&[u8]>) {
         let value = value.filter(|value| !matches!(*value, b"" | b"null"));
         // A context has ids of its own, which would be mistaken for those of the default one.
-        let in_context = |key: &Key| key.subject.as_ref().is_some_and(|subject| subject.starts_with(":."));
+        let in_context = |key: &Key| {
+            key.subject
+                .as_ref()
+                .is_some_and(|subject| subject.starts_with(":."))
+        };
         let Some(key) = Key::read(key_bytes).filter(|key| !in_context(key)) else {
-            return self
-                .reserve(value.filter(|value| String::from_utf8_lossy(value).contains("\"subject\"")));
+            return self.reserve(
+                value.filter(|value| String::from_utf8_lossy(value).contains("\"subject\"")),
+            );
         };
         self.note_spelling(&key, key_bytes, value.is_some());
         let fields = || serde_json::from_slice::<Fields>(value?).ok();
@@ -168,12 +205,16 @@ impl State {
                 };
             }
             (KeyType::DeleteSubject, Some(subject), _) => {
-                let last = fields().and_then(|fields| fields.get("version")?.as_i64()).unwrap_or(0);
+                let last = fields()
+                    .and_then(|fields| fields.get("version")?.as_i64())
+                    .unwrap_or(0);
                 self.versions(&subject, false)
                     .take_while(|version| i64::from(version.stored.version) <= last)
                     .for_each(|version| version.is_deleted.set(true));
             }
-            (KeyType::ClearSubject, subject, _) if value.is_some() => self.clear(subject.as_deref()),
+            (KeyType::ClearSubject, subject, _) if value.is_some() => {
+                self.clear(subject.as_deref())
+            }
             (KeyType::Noop, Some(subject), _) if subject == HIGHEST_ID => {
                 self.marked_id = value.and_then(salvaged_id).unwrap_or(0);
                 self.reserve(value);
@@ -183,7 +224,9 @@ impl State {
     }
 
     fn reserve(&mut self, value: Option<&[u8]>) {
-        self.highest_id = self.highest_id.max(value.and_then(salvaged_id).unwrap_or(0));
+        self.highest_id = self
+            .highest_id
+            .max(value.and_then(salvaged_id).unwrap_or(0));
     }
 
     fn note_spelling(&mut self, key: &Key, bytes: &[u8], has_value: bool) {
@@ -201,8 +244,15 @@ impl State {
     fn insert(&mut self, subject: String, number: i32, value: &[u8]) {
         let read = serde_json::from_slice::<Stored>(value).ok();
         let is_readable = read.is_some();
-        let salvage = || Stored { id: salvaged_id(value).unwrap_or(UNKNOWN_ID), ..Stored::default() };
-        let stored = Stored { subject: subject.clone(), version: number, ..read.unwrap_or_else(salvage) };
+        let salvage = || Stored {
+            id: salvaged_id(value).unwrap_or(UNKNOWN_ID),
+            ..Stored::default()
+        };
+        let stored = Stored {
+            subject: subject.clone(),
+            version: number,
+            ..read.unwrap_or_else(salvage)
+        };
         self.highest_id = self.highest_id.max(stored.id);
         self.position += 1;
         let version = Rc::new(Version {
@@ -214,13 +264,21 @@ impl State {
             position: self.position,
             stored,
         });
-        self.index.extend(By::all(&version).map(|by| (by, version.clone())));
-        self.subjects.entry(subject).or_default().insert(number, version);
+        self.index
+            .extend(By::all(&version).map(|by| (by, version.clone())));
+        self.subjects
+            .entry(subject)
+            .or_default()
+            .insert(number, version);
     }
 
     fn remove(&mut self, subject: &str, number: i32) {
-        let Some(versions) = self.subjects.get_mut(subject) else { return };
-        let Some(version) = versions.remove(&number) else { return };
+        let Some(versions) = self.subjects.get_mut(subject) else {
+            return;
+        };
+        let Some(version) = versions.remove(&number) else {
+            return;
+        };
         if versions.is_empty() {
             self.subjects.remove(subject);
         }

@@ -8,7 +8,10 @@ use crate::schema::Parsed;
 use crate::state::State;
 use crate::{protobuf, request, routes, settings};
 
-const FRAMED: Payload = Payload { has_indexes: true, message: None };
+const FRAMED: Payload = Payload {
+    has_indexes: true,
+    message: None,
+};
 
 /// The registry's state, which changes only through `apply`.
 #[wasm_bindgen]
@@ -20,7 +23,9 @@ impl Registry {
     #[wasm_bindgen(constructor)]
     pub fn new(level: Option<String>) -> Result<Registry, JsError> {
         let mut state = State::default();
-        let level = level.map(|level| settings::CONFIG.parse(&level.into())).transpose();
+        let level = level
+            .map(|level| settings::CONFIG.parse(&level.into()))
+            .transpose();
         state.default_level = thrown(level.map_err(|refusal| refusal.message))?;
         Ok(Self(state))
     }
@@ -37,9 +42,14 @@ impl Registry {
     /// Every body goes out as `application/vnd.schemaregistry.v1+json`.
     pub fn handle(&self, method: &str, url: &str, body: &[u8]) -> Vec<String> {
         let answer = routes::handle(&self.0, method, url, body);
-        let records =
-            answer.records.into_iter().flat_map(|record| [record.key, record.value.unwrap_or_default()]);
-        [answer.status.to_string(), answer.body].into_iter().chain(records).collect()
+        let records = answer
+            .records
+            .into_iter()
+            .flat_map(|record| [record.key, record.value.unwrap_or_default()]);
+        [answer.status.to_string(), answer.body]
+            .into_iter()
+            .chain(records)
+            .collect()
     }
 }
 
@@ -59,8 +69,12 @@ impl Schema {
     /// each once and before the schemas that need it.
     #[wasm_bindgen(constructor)]
     pub fn new(kind: &str, text: &str, imports: Vec<String>) -> Result<Schema, JsError> {
-        let imports: Vec<_> =
-            imports.as_chunks().0.iter().map(|[name, text]| Import { name, text }).collect();
+        let imports: Vec<_> = imports
+            .as_chunks()
+            .0
+            .iter()
+            .map(|[name, text]| Import { name, text })
+            .collect();
         thrown(Parsed::new(kind, text, &imports).map(Self))
     }
 
@@ -73,16 +87,24 @@ impl Schema {
         keeps_names: Option<bool>,
     ) -> Result<String, JsError> {
         let bytes = payload(bytes, header)?;
-        thrown(match self.0.protobuf().filter(|_| keeps_names == Some(true)) {
-            Some(schema) => schema.decode_with_names(&bytes, FRAMED),
-            None => self.0.decode(&bytes, FRAMED),
-        })
+        thrown(
+            match self.0.protobuf().filter(|_| keeps_names == Some(true)) {
+                Some(schema) => schema.decode_with_names(&bytes, FRAMED),
+                None => self.0.decode(&bytes, FRAMED),
+            },
+        )
     }
 
     /// The full name of the Protobuf message as which `decode` reads the same arguments. The other formats have none.
     #[wasm_bindgen(js_name = messageOf)]
-    pub fn message_of(&self, bytes: &[u8], header: Option<Vec<u8>>) -> Result<Option<String>, JsError> {
-        let Some(schema) = self.0.protobuf() else { return Ok(None) };
+    pub fn message_of(
+        &self,
+        bytes: &[u8],
+        header: Option<Vec<u8>>,
+    ) -> Result<Option<String>, JsError> {
+        let Some(schema) = self.0.protobuf() else {
+            return Ok(None);
+        };
         let (message, _) = thrown(schema.split(&payload(bytes, header)?, FRAMED))?;
         Ok(Some(message.full_name().into()))
     }
@@ -90,13 +112,31 @@ impl Schema {
     /// One line of JSON for bytes that have no prefix.
     #[wasm_bindgen(js_name = decodeBare)]
     pub fn decode_bare(&self, bytes: &[u8], message: Option<String>) -> Result<String, JsError> {
-        thrown(self.0.decode(bytes, Payload { has_indexes: false, message: message.as_deref() }))
+        thrown(self.0.decode(
+            bytes,
+            Payload {
+                has_indexes: false,
+                message: message.as_deref(),
+            },
+        ))
     }
 
     /// With an `id`, the bytes begin with Confluent's prefix.
-    pub fn encode(&self, json: &str, id: Option<u32>, message: Option<String>) -> Result<Vec<u8>, JsError> {
-        let payload = Payload { has_indexes: id.is_some(), message: message.as_deref() };
-        Ok([id.map(framing::prefix).unwrap_or_default(), thrown(self.0.encode(json, payload))?].concat())
+    pub fn encode(
+        &self,
+        json: &str,
+        id: Option<u32>,
+        message: Option<String>,
+    ) -> Result<Vec<u8>, JsError> {
+        let payload = Payload {
+            has_indexes: id.is_some(),
+            message: message.as_deref(),
+        };
+        Ok([
+            id.map(framing::prefix).unwrap_or_default(),
+            thrown(self.0.encode(json, payload))?,
+        ]
+        .concat())
     }
 
     /// JSON that `encode` accepts, for a user to fill in.
@@ -106,7 +146,10 @@ impl Schema {
 
     /// The full names of a Protobuf file's messages. The other formats have none.
     pub fn messages(&self) -> Vec<String> {
-        self.0.protobuf().map(protobuf::Schema::messages).unwrap_or_default()
+        self.0
+            .protobuf()
+            .map(protobuf::Schema::messages)
+            .unwrap_or_default()
     }
 
     /// Why this schema cannot read what `writer` wrote, as the JSON `[{code, path, message}]`.
@@ -140,7 +183,9 @@ pub fn readable(bytes: &[u8], header: Option<Vec<u8>>) -> Option<String> {
 /// What follows the schema's id.
 fn payload(bytes: &[u8], header: Option<Vec<u8>>) -> Result<Vec<u8>, JsError> {
     let parts = framing::split(bytes, header.as_deref());
-    parts.map(|(_, payload)| payload.concat()).ok_or_else(|| JsError::new("The record has no schema id."))
+    parts
+        .map(|(_, payload)| payload.concat())
+        .ok_or_else(|| JsError::new("The record has no schema id."))
 }
 
 fn thrown<T>(result: Result<T, String>) -> Result<T, JsError> {

@@ -9,7 +9,11 @@ use wasm_bindgen::prelude::*;
 #[wasm_bindgen]
 pub async fn measure(batches: u32, records: u32, value: Vec<u8>) -> Result<Vec<f64>, JsValue> {
     let cluster = Cluster::builder("rust").topic("bench", 1).open().await?;
-    let send = || cluster.producer().send_batch((0..records).map(|_| Record::to("bench").value(&value)));
+    let send = || {
+        cluster
+            .producer()
+            .send_batch((0..records).map(|_| Record::to("bench").value(&value)))
+    };
     send().await?;
     let begun = Date::now();
     for _ in 0..batches {
@@ -17,7 +21,11 @@ pub async fn measure(batches: u32, records: u32, value: Vec<u8>) -> Result<Vec<f
     }
     let writing = Date::now() - begun;
 
-    let mut consumer = cluster.consumer("bench").from_beginning().subscribe(["bench"]).await?;
+    let mut consumer = cluster
+        .consumer("bench")
+        .from_beginning()
+        .subscribe(["bench"])
+        .await?;
     let mut begun = 0.0;
     for count in 1..=(batches + 1) * records {
         let message = consumer.next().await.ok_or("the consumer has ended")??;

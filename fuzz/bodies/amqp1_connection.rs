@@ -17,20 +17,35 @@ const ACTIVEMQ: Protocol = Protocol {
     // The first byte chooses the channel.
     frame: |bytes| {
         let (channel, body) = bytes.split_first().unwrap_or((&0, &[]));
-        [&(8 + body.len() as u32).to_be_bytes(), &[2, 0, 0, channel & 1], body].concat()
+        [
+            &(8 + body.len() as u32).to_be_bytes(),
+            &[2, 0, 0, channel & 1],
+            body,
+        ]
+        .concat()
     },
     count,
 };
 
-const RABBITMQ: Protocol<rabbitmq::Connection> =
-    Protocol { wire: || (), handshake, frame: ACTIVEMQ.frame, count };
+const RABBITMQ: Protocol<rabbitmq::Connection> = Protocol {
+    wire: || (),
+    handshake,
+    frame: ACTIVEMQ.frame,
+    count,
+};
 
 impl Socket for rabbitmq::Connection {
     type Wire = ();
 
     fn open(now: Instant, id: ConnectionId, (): ()) -> Self {
         // It only asks for the limits.
-        let queues = Queues::new(now, Options { seed: 1, cache_bytes: 0 });
+        let queues = Queues::new(
+            now,
+            Options {
+                seed: 1,
+                cache_bytes: 0,
+            },
+        );
         Self::new(now, id, id.0.to_string(), false, &queues)
     }
 
@@ -74,10 +89,21 @@ pub fn deliveries(data: &[u8]) -> usize {
 
 fn handshake(client: usize) -> Vec<u8> {
     let mut bytes = frame::SASL_HEADER.to_vec();
-    frame::write(&mut bytes, 0, code::SASL_INIT, vec![Value::symbol("ANONYMOUS")], &[]);
+    frame::write(
+        &mut bytes,
+        0,
+        code::SASL_INIT,
+        vec![Value::symbol("ANONYMOUS")],
+        &[],
+    );
     bytes.extend(frame::HEADER);
-    let open =
-        vec![Value::string(client.to_string()), Value::Null, Value::Null, Value::Null, Value::Uint(9000)];
+    let open = vec![
+        Value::string(client.to_string()),
+        Value::Null,
+        Value::Null,
+        Value::Null,
+        Value::Uint(9000),
+    ];
     frame::write(&mut bytes, 0, code::OPEN, open, &[]);
     frame::write(
         &mut bytes,
@@ -97,7 +123,8 @@ fn count(bytes: &[u8]) -> usize {
             continue;
         }
         let size = u32::from_be_bytes(*rest.first_chunk().expect("the server sends whole frames"));
-        let read = frame::read(&rest.split_to(size as usize)).expect("the server's frames are sound");
+        let read =
+            frame::read(&rest.split_to(size as usize)).expect("the server's frames are sound");
         count += usize::from(read.is_some_and(|it| it.performative.code == code::TRANSFER));
     }
     count

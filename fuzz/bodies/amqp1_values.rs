@@ -31,11 +31,16 @@ fn value(bytes: &Bytes) {
     let mut reader = Reader::new(&written);
     let again = reader.value().expect("what was written can be read");
     // As text, because NaN is not equal to itself.
-    assert_eq!((format!("{again:?}"), reader.position()), (format!("{read:?}"), length));
+    assert_eq!(
+        (format!("{again:?}"), reader.position()),
+        (format!("{read:?}"), length)
+    );
 }
 
 fn message(payload: Bytes) {
-    let Ok(sections) = Sections::read(payload) else { return };
+    let Ok(sections) = Sections::read(payload) else {
+        return;
+    };
     assert!(sections.bare <= sections.payload.len());
     for part in &sections.parts {
         assert!(sections.body.start <= part.content.start && part.content.end <= sections.body.end);
@@ -60,7 +65,10 @@ pub fn seeds() -> Vec<Vec<u8>> {
         Value::string("text"),
         Value::composite(code::ACCEPTED, Vec::new()),
     ];
-    let arrays = scalars.iter().map(|one| Value::Array(vec![one.clone(); 2])).collect();
+    let arrays = scalars
+        .iter()
+        .map(|one| Value::Array(vec![one.clone(); 2]))
+        .collect();
     let map = Value::Map(vec![(Value::symbol("x-all"), Value::List(scalars))]);
     let sections = [
         Value::composite(code::HEADER, vec![Value::Bool(true), Value::Ubyte(1)]),
@@ -75,8 +83,18 @@ pub fn seeds() -> Vec<Vec<u8>> {
     };
     let mut seeds = Vec::from_iter(sections.iter().map(written));
     let (message, mut transfer) = (seeds.concat(), Vec::new());
-    frame::write(&mut transfer, 1, code::TRANSFER, vec![Value::Uint(0)], &message);
+    frame::write(
+        &mut transfer,
+        1,
+        code::TRANSFER,
+        vec![Value::Uint(0)],
+        &message,
+    );
     // The writer does not use the short forms of a list, a map and an array.
-    seeds.extend([message, transfer, b"\xc0\x0c\x02\xc1\x03\x02\x43\x44\xe0\x04\x02\x54\x01\xff".into()]);
+    seeds.extend([
+        message,
+        transfer,
+        b"\xc0\x0c\x02\xc1\x03\x02\x43\x44\xe0\x04\x02\x54\x01\xff".into(),
+    ]);
     seeds
 }

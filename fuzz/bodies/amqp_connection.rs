@@ -5,7 +5,9 @@ use bytes::Bytes;
 use tabmq::amqp::Connection;
 use tabmq::amqp::frame::{self, Kind, PROTOCOL_HEADER, Splitter};
 use tabmq::amqp::method::Method;
-use tabmq::queues::{ConnectionId, Options, Output, Properties, Queues, Table, TopicRequest, Value};
+use tabmq::queues::{
+    ConnectionId, Options, Output, Properties, Queues, Table, TopicRequest, Value,
+};
 use tabmq::time::{Duration, Instant};
 
 use super::script::Script;
@@ -38,7 +40,10 @@ pub fn deliveries(data: &[u8]) -> usize {
         deliveries += server.flush();
     }
     (0..2).for_each(|client| server.queues.disconnect(ConnectionId(client)));
-    assert!(server.queues.queues("/").all(|queue| queue.unacked == 0), "no message is held");
+    assert!(
+        server.queues.queues("/").all(|queue| queue.unacked == 0),
+        "no message is held"
+    );
     assert_eq!(server.queues.consumers("/").count(), 0);
     deliveries
 }
@@ -46,10 +51,22 @@ pub fn deliveries(data: &[u8]) -> usize {
 impl Server {
     fn new() -> Self {
         let now = Instant(1_000_000);
-        let mut queues = Queues::new(now, Options { seed: 1, cache_bytes: 1 << 30 });
+        let mut queues = Queues::new(
+            now,
+            Options {
+                seed: 1,
+                cache_bytes: 1 << 30,
+            },
+        );
         queues.loaded(now).expect("an empty journal loads");
-        let connections = [0, 1].map(|client| Connection::new(now, ConnectionId(client), client.to_string()));
-        Self { now, queues, connections, next_offset: 0 }
+        let connections =
+            [0, 1].map(|client| Connection::new(now, ConnectionId(client), client.to_string()));
+        Self {
+            now,
+            queues,
+            connections,
+            next_offset: 0,
+        }
     }
 
     fn step(&mut self, script: &mut Script) {
@@ -59,7 +76,12 @@ impl Server {
         match step & 7 {
             CONTENT => {
                 let (body, properties) = (script.bytes(), script.bytes());
-                let head = [&[0, 60, 0, 0][..], &(body.len() as u64).to_be_bytes(), properties].concat();
+                let head = [
+                    &[0, 60, 0, 0][..],
+                    &(body.len() as u64).to_be_bytes(),
+                    properties,
+                ]
+                .concat();
                 frame::write_frame(&mut bytes, Kind::Header, channel, |to| to.extend(head));
                 body.chunks(100).for_each(|part| {
                     frame::write_frame(&mut bytes, Kind::Body, channel, |to| to.extend(part))
@@ -70,10 +92,17 @@ impl Server {
             WAIT => self.wait(u64::from(script.byte()).pow(2)),
             BLOCK => {
                 let reason = (channel > 1).then_some("low on disk");
-                self.connections[client].set_blocked(self.now, reason, channel == 3, &mut self.queues);
+                self.connections[client].set_blocked(
+                    self.now,
+                    reason,
+                    channel == 3,
+                    &mut self.queues,
+                );
             }
             HANDSHAKE => bytes = handshake(channel),
-            _ => frame::write_frame(&mut bytes, Kind::Method, channel, |to| to.extend(script.bytes())),
+            _ => frame::write_frame(&mut bytes, Kind::Method, channel, |to| {
+                to.extend(script.bytes())
+            }),
         }
         self.connections[client].receive(self.now, bytes.into(), &mut self.queues);
     }
@@ -100,7 +129,9 @@ impl Server {
         for connection in &mut self.connections {
             connection.tick(self.now, &mut self.queues);
             assert!(
-                connection.deadline().is_none_or(|deadline| deadline > self.now),
+                connection
+                    .deadline()
+                    .is_none_or(|deadline| deadline > self.now),
                 "a tick does what is due"
             );
         }
@@ -132,18 +163,25 @@ impl Server {
                 self.queues.disconnect(ConnectionId(id));
             }
         }
-        let frames =
-            std::iter::from_fn(|| splitter.next_frame(usize::MAX).expect("the server's frames are sound"));
-        let methods =
-            frames.filter(|frame| frame.kind == Kind::Method).map(|frame| Method::decode(frame.payload));
-        let count = methods.filter(|method| method.as_ref().expect("a sound method").has_content()).count();
+        let frames = std::iter::from_fn(|| {
+            splitter
+                .next_frame(usize::MAX)
+                .expect("the server's frames are sound")
+        });
+        let methods = frames
+            .filter(|frame| frame.kind == Kind::Method)
+            .map(|frame| Method::decode(frame.payload));
+        let count = methods
+            .filter(|method| method.as_ref().expect("a sound method").has_content())
+            .count();
         assert!(splitter.is_empty(), "the server sends whole frames");
         count
     }
 }
 
 fn handshake(heartbeat: u16) -> Vec<u8> {
-    let capabilities = ["connection.blocked", "consumer_cancel_notify"].map(|name| (name, Value::Bool(true)));
+    let capabilities =
+        ["connection.blocked", "consumer_cancel_notify"].map(|name| (name, Value::Bool(true)));
     let client_properties =
         Table::from_iter([("capabilities", Value::Table(Table::from_iter(capabilities)))]);
     let (mechanism, response, locale) = ("PLAIN".into(), "\0guest\0guest".into(), Bytes::new());
@@ -151,14 +189,29 @@ fn handshake(heartbeat: u16) -> Vec<u8> {
     frame::write_method(
         &mut bytes,
         0,
-        &Method::ConnectionStartOk { client_properties, mechanism, response, locale },
+        &Method::ConnectionStartOk {
+            client_properties,
+            mechanism,
+            response,
+            locale,
+        },
     );
     frame::write_method(
         &mut bytes,
         0,
-        &Method::ConnectionTuneOk { channel_max: 2, frame_max: 8192, heartbeat },
+        &Method::ConnectionTuneOk {
+            channel_max: 2,
+            frame_max: 8192,
+            heartbeat,
+        },
     );
-    frame::write_method(&mut bytes, 0, &Method::ConnectionOpen { virtual_host: "/".into() });
+    frame::write_method(
+        &mut bytes,
+        0,
+        &Method::ConnectionOpen {
+            virtual_host: "/".into(),
+        },
+    );
     frame::write_method(&mut bytes, 1, &Method::ChannelOpen);
     bytes
 }

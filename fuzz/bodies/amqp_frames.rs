@@ -36,8 +36,13 @@ fn split(bytes: &[u8], chunk_bytes: usize) -> Vec<Result<Frame, FrameError>> {
     let (mut splitter, mut frames) = (Splitter::default(), Vec::new());
     for chunk in bytes.chunks(chunk_bytes) {
         splitter.push(Bytes::copy_from_slice(chunk));
-        frames.extend(std::iter::from_fn(|| splitter.next_frame(PAYLOAD_MAX).transpose()));
-        assert!(splitter.len() < PAYLOAD_MAX + frame::OVERHEAD, "less than one frame is kept");
+        frames.extend(std::iter::from_fn(|| {
+            splitter.next_frame(PAYLOAD_MAX).transpose()
+        }));
+        assert!(
+            splitter.len() < PAYLOAD_MAX + frame::OVERHEAD,
+            "less than one frame is kept"
+        );
     }
     frames
 }
@@ -49,18 +54,30 @@ fn written(write: impl FnOnce(&mut Vec<u8>)) -> Bytes {
 }
 
 fn method(payload: Bytes) {
-    let Ok(read) = Method::decode(payload) else { return };
+    let Ok(read) = Method::decode(payload) else {
+        return;
+    };
     assert_eq!(Method::decode(written(|to| read.encode(to))), Ok(read));
 }
 
 fn table(fields: Bytes) {
-    let Ok(read) = codec::read_fields(fields) else { return };
-    assert_eq!(codec::read_table(&mut written(|to| codec::write_table(to, &read))), Ok(read));
+    let Ok(read) = codec::read_fields(fields) else {
+        return;
+    };
+    assert_eq!(
+        codec::read_table(&mut written(|to| codec::write_table(to, &read))),
+        Ok(read)
+    );
 }
 
 fn properties(mut bytes: Bytes) {
-    let Ok(read) = codec::read_properties(&mut bytes) else { return };
-    assert_eq!(codec::read_properties(&mut written(|to| codec::write_properties(to, &read))), Ok(read));
+    let Ok(read) = codec::read_properties(&mut bytes) else {
+        return;
+    };
+    assert_eq!(
+        codec::read_properties(&mut written(|to| codec::write_properties(to, &read))),
+        Ok(read)
+    );
 }
 
 /// The inputs with which a run starts.
@@ -73,7 +90,10 @@ pub fn seeds() -> Vec<Vec<u8>> {
         Value::Decimal(5, 6),
         Value::Timestamp(7),
     ];
-    let inner = Table::from_iter([("list", Value::Array(numbers.to_vec())), ("void", Value::Void)]);
+    let inner = Table::from_iter([
+        ("list", Value::Array(numbers.to_vec())),
+        ("void", Value::Void),
+    ]);
     let headers = Table::from_iter([
         ("table", Value::Table(inner)),
         ("text", Value::text("a")),
@@ -87,16 +107,29 @@ pub fn seeds() -> Vec<Vec<u8>> {
         ..Properties::default()
     };
     let stream = written(|to| {
-        frame::write_method(to, 1, &Method::BasicAck { delivery_tag: 1, multiple: true });
+        frame::write_method(
+            to,
+            1,
+            &Method::BasicAck {
+                delivery_tag: 1,
+                multiple: true,
+            },
+        );
         frame::write_content(to, 1, &all, b"a body", 12);
         frame::write_heartbeat(to);
     });
     let methods = Method::ALL.iter().filter_map(|(class, id, _)| {
-        let payloads =
-            (0..40).map(|zeros| [&class.to_be_bytes()[..], &id.to_be_bytes(), &vec![0; zeros]].concat());
-        payloads.map(Bytes::from).find(|payload| Method::decode(payload.clone()).is_ok())
+        let payloads = (0..40)
+            .map(|zeros| [&class.to_be_bytes()[..], &id.to_be_bytes(), &vec![0; zeros]].concat());
+        payloads
+            .map(Bytes::from)
+            .find(|payload| Method::decode(payload.clone()).is_ok())
     });
-    let others = [(1, fields), (2, written(|to| codec::write_properties(to, &all))), (3, stream)];
+    let others = [
+        (1, fields),
+        (2, written(|to| codec::write_properties(to, &all))),
+        (3, stream),
+    ];
     methods
         .map(|payload| (0, payload))
         .chain(others)

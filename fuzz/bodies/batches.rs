@@ -16,7 +16,8 @@ pub fn run(data: &[u8]) {
         0 => script.rest().to_vec(),
         1 => {
             let codec = script.codec();
-            let _ = decompress(codec, script.rest()).map(|out| assert!(out.len() <= DECOMPRESSED_BYTES_MAX));
+            let _ = decompress(codec, script.rest())
+                .map(|out| assert!(out.len() <= DECOMPRESSED_BYTES_MAX));
             return;
         }
         2 => {
@@ -28,7 +29,10 @@ pub fn run(data: &[u8]) {
             bytes
         }
         _ => {
-            let options = BatchOptions { compression: script.codec(), ..BatchOptions::default() };
+            let options = BatchOptions {
+                compression: script.codec(),
+                ..BatchOptions::default()
+            };
             let mut bytes = script.batch(options, 1000).to_vec();
             for _ in 0..1 + script.below(3) {
                 script.damage(&mut bytes);
@@ -49,20 +53,41 @@ pub fn run(data: &[u8]) {
 
 fn check(batch: &Bytes) {
     let stored = validate_stored(batch);
-    assert!(stored.is_ok() || validate_batch(batch).is_err(), "a leader takes what can't be stored");
+    assert!(
+        stored.is_ok() || validate_batch(batch).is_err(),
+        "a leader takes what can't be stored"
+    );
     let records = decode_records(batch);
-    assert!(stored.is_ok() || records.is_err(), "records of a batch that can't be stored");
+    assert!(
+        stored.is_ok() || records.is_err(),
+        "records of a batch that can't be stored"
+    );
     let checked = check_records(batch);
     if let Ok(checked) = &checked {
-        let records = records.as_ref().expect("a leader's check is the reader's and more");
+        let records = records
+            .as_ref()
+            .expect("a leader's check is the reader's and more");
         assert_eq!(records.len(), checked.header.record_count as usize);
         let first = records.first().map_or(Offset::ZERO, |record| record.offset);
-        assert!(records.iter().zip(0..).all(|(record, at)| record.offset.0 == first.0.saturating_add(at)));
-        assert_eq!(checked.all_keyed, records.iter().all(|record| record.key.is_some()));
+        assert!(
+            records
+                .iter()
+                .zip(0..)
+                .all(|(record, at)| record.offset.0 == first.0.saturating_add(at))
+        );
+        assert_eq!(
+            checked.all_keyed,
+            records.iter().all(|record| record.key.is_some())
+        );
     }
     let Ok(records) = records else { return };
     // The steps below may take 64 MiB each, so large batches skip them.
-    if records.iter().map(|record| record.value.as_ref().map_or(0, Bytes::len)).sum::<usize>() > 1 << 20 {
+    if records
+        .iter()
+        .map(|record| record.value.as_ref().map_or(0, Bytes::len))
+        .sum::<usize>()
+        > 1 << 20
+    {
         return;
     }
     for codec in Compression::ALL {
@@ -73,15 +98,26 @@ fn check(batch: &Bytes) {
 }
 
 fn compacted(batch: &Bytes, records: &[Record]) {
-    let tombstones = Tombstones { now: 5000, retention_ms: 100, below: Offset(i64::MAX) };
+    let tombstones = Tombstones {
+        now: 5000,
+        retention_ms: 100,
+        below: Offset(i64::MAX),
+    };
     let wanted = |record: &Record| record.offset.0 % 2 == 0;
-    let Ok(header) = validate_stored(batch) else { return };
+    let Ok(header) = validate_stored(batch) else {
+        return;
+    };
     if header.is_control() {
         return;
     }
-    let over = header.delete_horizon().is_some_and(|horizon| horizon <= tombstones.now);
+    let over = header
+        .delete_horizon()
+        .is_some_and(|horizon| horizon <= tombstones.now);
     let kept: Vec<&Record> = records.iter().filter(|record| wanted(record)).collect();
-    let kept: Vec<&Record> = kept.into_iter().filter(|record| !over || record.value.is_some()).collect();
+    let kept: Vec<&Record> = kept
+        .into_iter()
+        .filter(|record| !over || record.value.is_some())
+        .collect();
     match compact_batch(batch, tombstones, false, wanted).expect("what was read can be compacted") {
         Compacted::Unchanged => assert_eq!(kept.len(), records.len()),
         Compacted::Gone => assert!(kept.is_empty()),
@@ -97,13 +133,23 @@ pub fn seeds() -> Vec<Vec<u8>> {
     let damaged = |codec: u8| vec![3, 0, codec, 0, 2, 40, 200, 60, 0, 0, 0, 80, 0, 5, 1];
     let bare = |codec: Compression| {
         let mut script = Script(&[0, 3, 10, 20, 30, 40]);
-        let batch = script.batch(BatchOptions { compression: codec, ..BatchOptions::default() }, 1000);
+        let batch = script.batch(
+            BatchOptions {
+                compression: codec,
+                ..BatchOptions::default()
+            },
+            1000,
+        );
         [&[0], batch.as_ref()].concat()
     };
     let compressed = |codec: Compression| {
         let text = b"some text and some text again".repeat(10);
-        let place = Compression::ALL.iter().position(|known| *known == codec).unwrap_or(0) as u8;
-        let bytes = tabmq::protocol::compression::compress(codec, &text).expect("text can be compressed");
+        let place = Compression::ALL
+            .iter()
+            .position(|known| *known == codec)
+            .unwrap_or(0) as u8;
+        let bytes =
+            tabmq::protocol::compression::compress(codec, &text).expect("text can be compressed");
         [&[1, 0, place], &bytes[..]].concat()
     };
     let whole = |mut batch: Vec<u8>| {

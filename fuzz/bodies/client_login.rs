@@ -43,13 +43,24 @@ pub fn is_logged_in(data: &[u8]) -> bool {
     }
     // Base64's padding is optional.
     let signature = SIGNATURE.with(|signature| signature.trim_end_matches('=').to_owned());
-    let is_signed = bytes.windows(signature.len()).any(|window| window == signature.as_bytes());
-    assert!(is_signed || !(is_logged_in || passes), "only a broker that knows the password is trusted");
+    let is_signed = bytes
+        .windows(signature.len())
+        .any(|window| window == signature.as_bytes());
+    assert!(
+        is_signed || !(is_logged_in || passes),
+        "only a broker that knows the password is trusted"
+    );
     is_logged_in
 }
 
 fn started() -> Login {
-    Login::new(Credentials::Scram { mechanism: MECHANISM, username: "alice".into() }, Secret::new([1; 32]))
+    Login::new(
+        Credentials::Scram {
+            mechanism: MECHANISM,
+            username: "alice".into(),
+        },
+        Secret::new([1; 32]),
+    )
 }
 
 /// Stands for the result of PBKDF2, which the login leaves to its host.
@@ -58,24 +69,36 @@ fn salted_password() -> Secret {
 }
 
 fn response(token: String, session_lifetime_ms: i64) -> Bytes {
-    let body =
-        SaslAuthenticateResponse { auth_bytes: token.into(), session_lifetime_ms, ..Default::default() };
+    let body = SaslAuthenticateResponse {
+        auth_bytes: token.into(),
+        session_lifetime_ms,
+        ..Default::default()
+    };
     encode_response(1, CORRELATION_ID, body).expect("the response can be written")
 }
 
 /// The broker's responses before its last one, and the token of that.
 fn conversation() -> (Vec<u8>, String) {
     let handshake = SaslHandshakeResponse::default().with_mechanisms(vec!["SCRAM-SHA-256".into()]);
-    let handshake = encode_response(1, CORRELATION_ID, handshake).expect("the response can be written");
+    let handshake =
+        encode_response(1, CORRELATION_ID, handshake).expect("the response can be written");
     let mut login = started();
     login.received(Instant(0), handshake.clone());
-    let first = std::iter::from_fn(|| login.pop_for_broker()).last().expect("the client goes on");
+    let first = std::iter::from_fn(|| login.pop_for_broker())
+        .last()
+        .expect("the client goes on");
     let first = String::from_utf8_lossy(&first);
-    let (_, nonce) = first.split_once(",r=").expect("the first token has a nonce");
+    let (_, nonce) = first
+        .split_once(",r=")
+        .expect("the first token has a nonce");
     let challenge = format!("r={nonce}x,s=c2FsdA==,i=4096");
     let signed = format!("n=alice,r={nonce},{challenge},c=biws,r={nonce}x");
-    let signature = MECHANISM.server_signature(&MECHANISM.keys(&salted_password()), signed.as_bytes());
-    ([handshake, response(challenge, 0)].concat(), format!("v={}", to_base64(signature.expose())))
+    let signature =
+        MECHANISM.server_signature(&MECHANISM.keys(&salted_password()), signed.as_bytes());
+    (
+        [handshake, response(challenge, 0)].concat(),
+        format!("v={}", to_base64(signature.expose())),
+    )
 }
 
 /// The inputs with which a run starts.
@@ -83,7 +106,15 @@ pub fn seeds() -> Vec<Vec<u8>> {
     let (start, signature) = conversation();
     // The last response must come in a later piece than the challenge, as it would from a real broker.
     let seed = |(piece, session_ms): (usize, i64)| {
-        [&[piece as u8 - 1], &start[..], &response(signature.clone(), session_ms), RESPONSE].concat()
+        [
+            &[piece as u8 - 1],
+            &start[..],
+            &response(signature.clone(), session_ms),
+            RESPONSE,
+        ]
+        .concat()
     };
-    [(1, 0), (1, 5000), (start.len(), 0), (start.len(), i64::MAX)].map(seed).into()
+    [(1, 0), (1, 5000), (start.len(), 0), (start.len(), i64::MAX)]
+        .map(seed)
+        .into()
 }

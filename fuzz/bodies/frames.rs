@@ -21,10 +21,10 @@ pub fn run(data: &[u8]) {
             let frame = Bytes::copy_from_slice(script.rest());
             if let Ok((id, response)) = decode_response(key, version, frame) {
                 // A response decoded in a version can be encoded in the same version.
-                let frame =
-                    encode_response(version, id, response.clone()).expect("read, so it can be written");
-                let again =
-                    decode_response(key, version, frame.slice(4..)).expect("written, so it can be read");
+                let frame = encode_response(version, id, response.clone())
+                    .expect("read, so it can be written");
+                let again = decode_response(key, version, frame.slice(4..))
+                    .expect("written, so it can be read");
                 assert_eq!(again, (id, response));
             }
         }
@@ -43,12 +43,17 @@ pub fn run(data: &[u8]) {
 }
 
 fn request(frame: Bytes) {
-    let Ok(read) = decode_request(frame) else { return };
+    let Ok(read) = decode_request(frame) else {
+        return;
+    };
     let client = read.client_id.as_deref();
     let frame = encode_request(read.version, read.correlation_id, client, read.body.clone())
         .expect("read, so it can be written");
     let again = decode_request(frame.slice(4..)).expect("written, so it can be read");
-    assert_eq!((again.key, again.version, again.body), (read.key, read.version, read.body));
+    assert_eq!(
+        (again.key, again.version, again.body),
+        (read.key, read.version, read.body)
+    );
 }
 
 /// The inputs with which a run starts.
@@ -59,8 +64,8 @@ pub fn seeds() -> Vec<Vec<u8>> {
         (9, ProduceRequest::default().into()),
     ];
     let bytes = |(version, request): &(i16, Request)| {
-        let frame =
-            encode_request(*version, 7, Some("seed"), request.clone()).expect("a seed can be written");
+        let frame = encode_request(*version, 7, Some("seed"), request.clone())
+            .expect("a seed can be written");
         let stream = [&[2, frame.len() as u8], frame.as_ref()].concat();
         [[&[0], &frame[4..]].concat(), stream]
     };

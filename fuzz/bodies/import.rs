@@ -4,7 +4,9 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use tabmq::files::{FileError, PartitionWriter, TopicFacts, TopicReader, is_producible, log_end, rewrite};
+use tabmq::files::{
+    FileError, PartitionWriter, TopicFacts, TopicReader, is_producible, log_end, rewrite,
+};
 use tabmq::protocol::batch::{batches, validate_batch};
 use tabmq::protocol::records::{BatchOptions, decode_records};
 use tabmq::types::{Offset, PartitionIndex, TopicName};
@@ -23,10 +25,19 @@ pub fn run(data: &[u8]) {
     match read(&files) {
         Ok(facts) => holds(&facts, &files),
         Err(error) => {
-            let sizes = files.iter().filter(|(path, _)| *path == error.file).map(|(_, bytes)| bytes.len());
+            let sizes = files
+                .iter()
+                .filter(|(path, _)| *path == error.file)
+                .map(|(_, bytes)| bytes.len());
             let size = sizes.max();
-            assert!(size.is_some() || files.is_empty(), "{error}: no such file was given");
-            assert!(error.at as usize <= size.unwrap_or(0), "{error}: the file has {size:?} bytes");
+            assert!(
+                size.is_some() || files.is_empty(),
+                "{error}: no such file was given"
+            );
+            assert!(
+                error.at as usize <= size.unwrap_or(0),
+                "{error}: the file has {size:?} bytes"
+            );
         }
     }
 }
@@ -40,7 +51,10 @@ fn read(files: &Files) -> Result<TopicFacts, FileError> {
 }
 
 fn holds(facts: &TopicFacts, files: &Files) {
-    let bytes: BTreeMap<&str, &Bytes> = files.iter().map(|(path, bytes)| (path.as_str(), bytes)).collect();
+    let bytes: BTreeMap<&str, &Bytes> = files
+        .iter()
+        .map(|(path, bytes)| (path.as_str(), bytes))
+        .collect();
     for partition in &facts.partitions {
         let (mut next, mut records) = (partition.start, 0);
         for path in &partition.logs {
@@ -51,11 +65,14 @@ fn holds(facts: &TopicFacts, files: &Files) {
                 next = header.next_offset();
                 assert!(range.len() <= facts.batch_bytes_max);
                 let batch = file.slice(range);
-                records += decode_records(&batch).expect("an accepted batch can be read").len() as u64;
+                records += decode_records(&batch)
+                    .expect("an accepted batch can be read")
+                    .len() as u64;
                 if !is_producible(&header) {
                     let new = rewrite(&batch).expect("an accepted batch can be rewritten");
-                    new.iter()
-                        .for_each(|new| assert!(validate_batch(&new.bytes).is_ok(), "a leader takes it"));
+                    new.iter().for_each(|new| {
+                        assert!(validate_batch(&new.bytes).is_ok(), "a leader takes it")
+                    });
                 }
             }
         }
@@ -94,11 +111,18 @@ fn damaged(script: &mut Script<'_>) -> Files {
         let start = i64::from(script.byte());
         let topic = TopicName::from("orders");
         let segment_bytes = [300, 1500, 100_000][script.below(3)];
-        let mut writer =
-            PartitionWriter::new(topic, PartitionIndex(partition as i32), Offset(start), segment_bytes);
+        let mut writer = PartitionWriter::new(
+            topic,
+            PartitionIndex(partition as i32),
+            Offset(start),
+            segment_bytes,
+        );
         let (mut next, mut epoch) = (start, 0);
         for _ in 0..script.below(12) {
-            let options = BatchOptions { compression: script.codec(), ..BatchOptions::default() };
+            let options = BatchOptions {
+                compression: script.codec(),
+                ..BatchOptions::default()
+            };
             let timestamp = i64::from(script.byte()) * 100 - 1;
             let mut batch = script.batch(options, timestamp).to_vec();
             if script.byte() == 0xff {
@@ -109,8 +133,12 @@ fn damaged(script: &mut Script<'_>) -> Files {
             epoch += i32::from(script.byte() % 8 == 7);
             next += if script.byte() % 8 == 7 { 3 } else { 0 };
             let batch = placed(&batch, next, epoch);
-            let Ok(pieces) = writer.write(&batch, Offset(i64::MAX)) else { break };
-            pieces.into_iter().for_each(|piece| add(&mut files, piece.path.to_string(), &piece.bytes));
+            let Ok(pieces) = writer.write(&batch, Offset(i64::MAX)) else {
+                break;
+            };
+            pieces
+                .into_iter()
+                .for_each(|piece| add(&mut files, piece.path.to_string(), &piece.bytes));
             next = writer.next_offset().0.max(next);
         }
         for piece in writer.finish() {
@@ -152,13 +180,22 @@ fn add(files: &mut Files, path: String, bytes: &Bytes) {
 /// If one bit of a batch that its checksum covers has changed, nothing may be imported.
 fn changed_logs_are_refused(before: &Files, after: &Files) {
     let one_bit = |(old, new): (&(String, Bytes), &(String, Bytes))| -> Option<String> {
-        let differ = old.1.iter().zip(&new.1).filter(|(old, new)| old != new).count();
+        let differ = old
+            .1
+            .iter()
+            .zip(&new.1)
+            .filter(|(old, new)| old != new)
+            .count();
         let at = old.1.iter().zip(&new.1).position(|(old, new)| old != new)?;
         let covered = batches(&old.1)
             .map_while(Result::ok)
             .any(|(_, range)| (range.start + 21..range.end).contains(&at));
-        (old.0 == new.0 && old.1.len() == new.1.len() && differ == 1 && covered && old.0.ends_with(".log"))
-            .then(|| old.0.clone())
+        (old.0 == new.0
+            && old.1.len() == new.1.len()
+            && differ == 1
+            && covered
+            && old.0.ends_with(".log"))
+        .then(|| old.0.clone())
     };
     if before.len() == after.len()
         && let Some(file) = before.iter().zip(after).find_map(one_bit)

@@ -3,7 +3,9 @@
 
 use bytes::Bytes;
 use tabmq::jms::{Broker, Connection, Context, Wire};
-use tabmq::queues::{ConnectionId, Message, Options, Output, QueueSpec, Queues, ReaderId, TopicRequest};
+use tabmq::queues::{
+    ConnectionId, Message, Options, Output, QueueSpec, Queues, ReaderId, TopicRequest,
+};
 use tabmq::time::{Duration, Instant};
 use tabmq_queues::Links;
 
@@ -93,10 +95,22 @@ struct Server<S> {
 /// Runs the steps, and returns the number of messages that the clients got.
 pub fn deliveries<S: Socket>(data: &[u8], protocol: &Protocol<S>) -> usize {
     let now = Instant(1_000_000);
-    let mut queues = Queues::new(now, Options { seed: 1, cache_bytes: 1 << 30 });
+    let mut queues = Queues::new(
+        now,
+        Options {
+            seed: 1,
+            cache_bytes: 1 << 30,
+        },
+    );
     queues.loaded(now).expect("an empty journal loads");
     let connections = [0, 1].map(|id| connection(now, id, protocol));
-    let mut server = Server { now, queues, broker: Broker::default(), connections, next_offset: 0 };
+    let mut server = Server {
+        now,
+        queues,
+        broker: Broker::default(),
+        connections,
+        next_offset: 0,
+    };
     let (mut script, mut deliveries) = (Script(data), 0);
     while !script.is_over() {
         server.step(&mut script, protocol);
@@ -105,21 +119,37 @@ pub fn deliveries<S: Socket>(data: &[u8], protocol: &Protocol<S>) -> usize {
     (0..2).for_each(|client| server.replace(client, protocol));
     let queues = &server.queues;
     assert!(
-        queues.queues("/").all(|queue| queue.unacked == 0 && S::may_leave(queue.spec)),
+        queues
+            .queues("/")
+            .all(|queue| queue.unacked == 0 && S::may_leave(queue.spec)),
         "nothing is held or temporary"
     );
-    assert!(!queues.exchanges("/").any(|exchange| exchange.name.starts_with("temp-topic://")));
+    assert!(
+        !queues
+            .exchanges("/")
+            .any(|exchange| exchange.name.starts_with("temp-topic://"))
+    );
     assert_eq!(queues.consumers("/").count(), 0);
     deliveries
 }
 
 /// A step that sends this frame.
 pub fn step(client: u8, frame: &[u8]) -> Vec<u8> {
-    [&[FRAME | client, u8::try_from(frame.len()).expect("a seed's frame is short")], frame].concat()
+    [
+        &[
+            FRAME | client,
+            u8::try_from(frame.len()).expect("a seed's frame is short"),
+        ],
+        frame,
+    ]
+    .concat()
 }
 
 fn connection<S: Socket>(now: Instant, id: u64, protocol: &Protocol<S>) -> (ConnectionId, S) {
-    (ConnectionId(id), S::open(now, ConnectionId(id), (protocol.wire)()))
+    (
+        ConnectionId(id),
+        S::open(now, ConnectionId(id), (protocol.wire)()),
+    )
 }
 
 impl<S: Socket> Server<S> {
@@ -139,8 +169,21 @@ impl<S: Socket> Server<S> {
     }
 
     fn call(&mut self, client: usize, call: Call) {
-        let Self { now, queues, broker, connections, .. } = self;
-        connections[client].1.call(call, &mut Context { now: *now, broker, queues });
+        let Self {
+            now,
+            queues,
+            broker,
+            connections,
+            ..
+        } = self;
+        connections[client].1.call(
+            call,
+            &mut Context {
+                now: *now,
+                broker,
+                queues,
+            },
+        );
     }
 
     /// Closes a client's socket, and opens another.
@@ -164,10 +207,14 @@ impl<S: Socket> Server<S> {
                 | TopicRequest::Delete { id, .. }
                 | TopicRequest::Append { id, .. }
                 | TopicRequest::List { id }
-                | TopicRequest::Open { reader: ReaderId(id), .. } => self.queues.topic_done(id, Ok(true)),
+                | TopicRequest::Open {
+                    reader: ReaderId(id),
+                    ..
+                } => self.queues.topic_done(id, Ok(true)),
                 TopicRequest::Credit { reader, records: 0 } => self.queues.caught_up(reader, 1),
                 TopicRequest::Credit { reader, records } => {
-                    (0..records).for_each(|_| self.queues.topic_record(reader, 0, 0, Message::default()));
+                    (0..records)
+                        .for_each(|_| self.queues.topic_record(reader, 0, 0, Message::default()));
                 }
                 TopicRequest::Close(_) => {}
             }
@@ -180,7 +227,10 @@ impl<S: Socket> Server<S> {
         for client in 0..2 {
             self.call(client, Call::Tick);
             assert!(
-                self.connections[client].1.due_at().is_none_or(|at| at > self.now),
+                self.connections[client]
+                    .1
+                    .due_at()
+                    .is_none_or(|at| at > self.now),
                 "a tick does what is due"
             );
         }
@@ -190,7 +240,9 @@ impl<S: Socket> Server<S> {
     fn flush(&mut self, protocol: &Protocol<S>) -> usize {
         loop {
             self.broker.serve(&mut self.queues);
-            let Some(output) = self.queues.pop_output() else { break };
+            let Some(output) = self.queues.pop_output() else {
+                break;
+            };
             let id = match &output {
                 Output::Evicted { connection, .. } => *connection,
                 Output::Barrier(session)

@@ -23,7 +23,8 @@ use tabmq_protocol::login::alter_user_scram_credentials_request::{
     ScramCredentialDeletion, ScramCredentialUpsertion,
 };
 use tabmq_protocol::login::{
-    AlterUserScramCredentialsRequest, SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest,
+    AlterUserScramCredentialsRequest, SaslAuthenticateRequest, SaslAuthenticateResponse,
+    SaslHandshakeRequest,
 };
 use tabmq_sasl::scram::{ITERATIONS_MIN, from_base64, to_base64};
 use tabmq_sasl::users::ConfiguredUsers;
@@ -68,7 +69,10 @@ pub fn is_served(data: &[u8]) -> bool {
     static NEW: Host = Host::new();
     }
     let mut client = Client::new(NEW.with(Host::clone));
-    let (start, stored) = (client.host.now, client.host.broker.quorum().log_end_offset());
+    let (start, stored) = (
+        client.host.now,
+        client.host.broker.quorum().log_end_offset(),
+    );
     let mut script = Script(data);
     for _ in 0..STEPS_MAX {
         if !script.is_over() {
@@ -77,23 +81,48 @@ pub fn is_served(data: &[u8]) -> bool {
     }
     client.flush();
     client.host.run_for(Duration::from_millis(200));
-    let Client { mut host, sent, proofs, .. } = client;
+    let Client {
+        mut host,
+        sent,
+        proofs,
+        ..
+    } = client;
 
     // The model: a login is valid from the first frame with the password, or with an intact proof of it.
     let requests = frames(&sent);
     let plain = format!("\0alice\0{PASSWORD}");
-    let is_valid = |frame: &&[u8]| proofs.iter().chain([&plain]).any(|token| contains(frame, token));
+    let is_valid = |frame: &&[u8]| {
+        proofs
+            .iter()
+            .chain([&plain])
+            .any(|token| contains(frame, token))
+    };
     let valid_at = requests.iter().position(is_valid);
     let mut is_bare = false;
-    for (at, response) in host.responses.iter().enumerate().take(valid_at.unwrap_or(usize::MAX)) {
+    for (at, response) in host
+        .responses
+        .iter()
+        .enumerate()
+        .take(valid_at.unwrap_or(usize::MAX))
+    {
         let request = requests.get(at).expect("each response has a request");
         check_before_login(request, response, is_bare);
         is_bare |= request.starts_with(&[0, SaslHandshakeRequest::KEY as u8, 0, 0]);
     }
-    assert!(!host.closed.contains(&BYSTANDER), "another connection stays open");
+    assert!(
+        !host.closed.contains(&BYSTANDER),
+        "another connection stays open"
+    );
     if valid_at.is_none() {
-        assert_eq!(host.broker.quorum().log_end_offset(), stored, "nothing is stored without a login");
-        assert!(host.now < start + CLOSED_AFTER || host.closed.contains(&FUZZED), "a login has a deadline");
+        assert_eq!(
+            host.broker.quorum().log_end_offset(),
+            stored,
+            "nothing is stored without a login"
+        );
+        assert!(
+            host.now < start + CLOSED_AFTER || host.closed.contains(&FUZZED),
+            "a login has a deadline"
+        );
         assert!(host.serves_bystander(), "another client is served");
     }
     valid_at.is_some_and(|at| host.responses.len() > at + 1)
@@ -112,11 +141,15 @@ fn check_before_login(request: &[u8], response: &Bytes, is_bare: bool) {
         SaslAuthenticateRequest::KEY => {
             let (_, body): (_, SaslAuthenticateResponse) =
                 any::decode_response(number(2), body).expect("a response can be read");
-            return assert!(body.error_code != 0 || body.auth_bytes.starts_with(b"r="), "no login succeeds");
+            return assert!(
+                body.error_code != 0 || body.auth_bytes.starts_with(b"r="),
+                "no login succeeds"
+            );
         }
         _ => {
             let read = AnyFrame::decode(request).expect("an answered request can be read");
-            read.refuse(error, &unexpected(read.api.name)).expect("a refusal can be written")
+            read.refuse(error, &unexpected(read.api.name))
+                .expect("a refusal can be written")
         }
     };
     assert_eq!(*response, refusal, "nothing is served before a login");
@@ -124,9 +157,20 @@ fn check_before_login(request: &[u8], response: &Bytes, is_bare: bool) {
 
 /// Kafka's text for a request in the middle of a login.
 fn unexpected(api: &str) -> String {
-    let words: String =
-        api.chars().map(|c| if c.is_uppercase() { format!("_{c}") } else { c.into() }).collect();
-    format!("Unexpected Kafka request of type {} during SASL authentication.", words[1..].to_uppercase())
+    let words: String = api
+        .chars()
+        .map(|c| {
+            if c.is_uppercase() {
+                format!("_{c}")
+            } else {
+                c.into()
+            }
+        })
+        .collect();
+    format!(
+        "Unexpected Kafka request of type {} during SASL authentication.",
+        words[1..].to_uppercase()
+    )
 }
 
 /// The whole frames of a stream, without their lengths.
@@ -141,7 +185,9 @@ fn frames(mut stream: &[u8]) -> Vec<&[u8]> {
 }
 
 fn contains(bytes: &[u8], text: &str) -> bool {
-    bytes.windows(text.len()).any(|window| window == text.as_bytes())
+    bytes
+        .windows(text.len())
+        .any(|window| window == text.as_bytes())
 }
 
 fn framed(bytes: &[u8]) -> Vec<u8> {
@@ -149,19 +195,29 @@ fn framed(bytes: &[u8]) -> Vec<u8> {
 }
 
 fn login_request(version: i16, body: impl ApiMessage) -> Vec<u8> {
-    any::encode_request(version, 1, None, body).expect("the request can be written").into()
+    any::encode_request(version, 1, None, body)
+        .expect("the request can be written")
+        .into()
 }
 
 fn handshake(version: i16, mechanism: Mechanism) -> Vec<u8> {
-    login_request(version, SaslHandshakeRequest::default().with_mechanism(mechanism.name().into()))
+    login_request(
+        version,
+        SaslHandshakeRequest::default().with_mechanism(mechanism.name().into()),
+    )
 }
 
 fn authenticate(version: i16, token: &[u8]) -> Vec<u8> {
-    login_request(version, SaslAuthenticateRequest::default().with_auth_bytes(Bytes::copy_from_slice(token)))
+    login_request(
+        version,
+        SaslAuthenticateRequest::default().with_auth_bytes(Bytes::copy_from_slice(token)),
+    )
 }
 
 fn request(version: i16, body: impl Into<Request>) -> Vec<u8> {
-    encode_request(version, 1, None, body.into()).expect("the request can be written").into()
+    encode_request(version, 1, None, body.into())
+        .expect("the request can be written")
+        .into()
 }
 
 /// Turns steps into bytes.
@@ -219,7 +275,9 @@ impl Client {
             PIECES => return self.piece = usize::from(script.byte()),
             _ => {
                 self.flush();
-                return self.host.run_for(Duration::from_millis(50 * u64::from(script.byte())));
+                return self
+                    .host
+                    .run_for(Duration::from_millis(50 * u64::from(script.byte())));
             }
         };
         if std::mem::take(&mut self.damages) {
@@ -232,7 +290,11 @@ impl Client {
     }
 
     fn flush(&mut self) {
-        let piece = if self.piece == 0 { usize::MAX } else { self.piece };
+        let piece = if self.piece == 0 {
+            usize::MAX
+        } else {
+            self.piece
+        };
         for bytes in self.sent[self.delivered..].chunks(piece) {
             self.host.send(FUZZED, bytes);
         }
@@ -240,17 +302,23 @@ impl Client {
     }
 
     fn wrapped(&self, token: &[u8]) -> Vec<u8> {
-        self.version.map_or_else(|| framed(token), |version| authenticate(version, token))
+        self.version
+            .map_or_else(|| framed(token), |version| authenticate(version, token))
     }
 
     fn proof(&mut self) -> Option<String> {
-        let Mechanism::Scram(mechanism) = self.mechanism else { return None };
+        let Mechanism::Scram(mechanism) = self.mechanism else {
+            return None;
+        };
         let first = String::from_utf8_lossy(&self.last_token);
         let bare = first.splitn(3, ',').nth(2)?;
         let response = self.host.responses.last()?.slice(4..);
         let challenge = match self.version {
             Some(version) => {
-                any::decode_response::<SaslAuthenticateResponse>(version, response).ok()?.1.auth_bytes
+                any::decode_response::<SaslAuthenticateResponse>(version, response)
+                    .ok()?
+                    .1
+                    .auth_bytes
             }
             None => response,
         };
@@ -258,7 +326,10 @@ impl Client {
         let (nonce, rest) = challenge.split_once(",s=")?;
         let salted = salted_password(mechanism, &from_base64(rest.split(',').next()?)?);
         let without_proof = format!("c=biws,{nonce}");
-        let proof = mechanism.client_proof(&salted, format!("{bare},{challenge},{without_proof}").as_bytes());
+        let proof = mechanism.client_proof(
+            &salted,
+            format!("{bare},{challenge},{without_proof}").as_bytes(),
+        );
         let token = format!("{without_proof},p={}", to_base64(&proof));
         if bare.split(',').any(|attribute| attribute == "n=alice") {
             self.proofs.push(token.trim_end_matches('=').to_owned());
@@ -307,26 +378,42 @@ impl Host {
         }
         broker.set_users(users);
         let (responses, closed) = (Vec::new(), Vec::new());
-        let mut host =
-            Self { broker, storage, now, wake_at: None, responses, bystander_responses: 0, closed };
+        let mut host = Self {
+            broker,
+            storage,
+            now,
+            wake_at: None,
+            responses,
+            bystander_responses: 0,
+            closed,
+        };
         host.handle(Input::Tick);
         host.run_for(Duration::from_secs(12));
         assert!(host.broker.is_running());
         host.open(BYSTANDER);
         host.send(BYSTANDER, &handshake(1, Mechanism::Plain));
-        host.send(BYSTANDER, &authenticate(1, format!("\0bob\0{}", USERS[1].1).as_bytes()));
+        host.send(
+            BYSTANDER,
+            &authenticate(1, format!("\0bob\0{}", USERS[1].1).as_bytes()),
+        );
         host
     }
 
     fn open(&mut self, conn: Conn) {
-        self.handle(Input::Opened { conn, host: "/127.0.0.1".into() });
+        self.handle(Input::Opened {
+            conn,
+            host: "/127.0.0.1".into(),
+        });
         self.broker.require_login(self.now, conn, [2; 18]);
         self.handle(Input::Tick);
     }
 
     fn send(&mut self, conn: Conn, bytes: &[u8]) {
         if !self.closed.contains(&conn) {
-            self.handle(Input::Frame { from: conn, bytes: Bytes::copy_from_slice(bytes) });
+            self.handle(Input::Frame {
+                from: conn,
+                bytes: Bytes::copy_from_slice(bytes),
+            });
         }
     }
 
@@ -352,8 +439,14 @@ impl Host {
             self.wake_at = loop {
                 match self.broker.poll_output() {
                     Output::Send { to, bytes } => {
-                        assert!(!self.closed.contains(&to), "a closed connection gets nothing");
-                        inputs.push_back(Input::Taken { by: to, bytes: bytes.len() });
+                        assert!(
+                            !self.closed.contains(&to),
+                            "a closed connection gets nothing"
+                        );
+                        inputs.push_back(Input::Taken {
+                            by: to,
+                            bytes: bytes.len(),
+                        });
                         match to {
                             FUZZED => self.responses.push(bytes),
                             _ => self.bystander_responses += 1,
@@ -361,7 +454,10 @@ impl Host {
                     }
                     Output::Close(conn) => self.closed.push(conn),
                     Output::Submit { io, op } => {
-                        inputs.push_back(Input::Completed { io, result: self.storage.execute(op) });
+                        inputs.push_back(Input::Completed {
+                            io,
+                            result: self.storage.execute(op),
+                        });
                     }
                     Output::Event(ClusterEvent::ConnectionRefused { reason }) => {
                         assert!(!reason.contains(PASSWORD), "no reason has the password");
@@ -378,12 +474,29 @@ impl Host {
 pub fn valid_seeds() -> Vec<Vec<u8>> {
     let mut seeds = Vec::new();
     for (version, after) in (0..4).zip(other_requests()) {
-        let start =
-            [frame(&request(3, api_versions())), vec![PIECES, [0, 1, 7, 200][version as usize]]].concat();
-        let plain = [vec![HANDSHAKE, version, 0], token(&format!("alice\0alice\0{PASSWORD}"))].concat();
-        let scram =
-            |mechanism, first| [vec![HANDSHAKE, version, mechanism], token(first), vec![PROOF]].concat();
-        for login in [plain, scram(1, "n,,n=alice,r=abc"), scram(2, "n,a=alice,m=x,n=alice,r=abc,y=z")] {
+        let start = [
+            frame(&request(3, api_versions())),
+            vec![PIECES, [0, 1, 7, 200][version as usize]],
+        ]
+        .concat();
+        let plain = [
+            vec![HANDSHAKE, version, 0],
+            token(&format!("alice\0alice\0{PASSWORD}")),
+        ]
+        .concat();
+        let scram = |mechanism, first| {
+            [
+                vec![HANDSHAKE, version, mechanism],
+                token(first),
+                vec![PROOF],
+            ]
+            .concat()
+        };
+        for login in [
+            plain,
+            scram(1, "n,,n=alice,r=abc"),
+            scram(2, "n,a=alice,m=x,n=alice,r=abc,y=z"),
+        ] {
             seeds.push([&start[..], &login, &after, &[WAIT, 2]].concat());
         }
     }
@@ -429,9 +542,14 @@ fn api_versions() -> ApiVersionsRequest {
 
 /// Steps that only a client with a login may take.
 fn other_requests() -> [Vec<u8>; 4] {
-    let topic = CreatableTopic::default().with_name(StrBytes::from("t").into()).with_num_partitions(1);
+    let topic = CreatableTopic::default()
+        .with_name(StrBytes::from("t").into())
+        .with_num_partitions(1);
     let create = CreateTopicsRequest::default().with_topics(vec![topic.with_replication_factor(1)]);
-    let deletion = ScramCredentialDeletion { name: "alice".into(), mechanism: 1 };
+    let deletion = ScramCredentialDeletion {
+        name: "alice".into(),
+        mechanism: 1,
+    };
     let upsertion = ScramCredentialUpsertion {
         name: "carol".into(),
         mechanism: 1,
@@ -439,7 +557,10 @@ fn other_requests() -> [Vec<u8>; 4] {
         salt: Bytes::from_static(b"salt"),
         salted_password: Bytes::from_static(&[3; 32]),
     };
-    let alter = AlterUserScramCredentialsRequest { deletions: vec![deletion], upsertions: vec![upsertion] };
+    let alter = AlterUserScramCredentialsRequest {
+        deletions: vec![deletion],
+        upsertions: vec![upsertion],
+    };
     [
         request(12, MetadataRequest::default()),
         request(7, create.with_timeout_ms(100)),

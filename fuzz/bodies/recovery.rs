@@ -6,17 +6,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use tabmq::log::io::{Chunk, Claim, IoOp, IoResult, RecoveredLog, SegmentRow};
 use tabmq::log::{
-    CompactionRules, CutReason, Damaged, LogConfig, PartitionLog, ReadOutcome, RecoveryReport, stored_batches,
+    CompactionRules, CutReason, Damaged, LogConfig, PartitionLog, ReadOutcome, RecoveryReport,
+    stored_batches,
 };
 use tabmq::protocol::batch::batches;
 use tabmq::protocol::records::BatchOptions;
 use tabmq::sim::storage::FaultyStorage;
 use tabmq::time::{Duration, Instant};
-use tabmq::types::{LeaderEpoch, LogId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId, Uuid};
+use tabmq::types::{
+    LeaderEpoch, LogId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId, Uuid,
+};
 
 use super::script::{Script, placed, seal};
 
-const ID: LogId = LogId { topic_id: TopicId(Uuid::from_u128(7)), partition: PartitionIndex(0) };
+const ID: LogId = LogId {
+    topic_id: TopicId(Uuid::from_u128(7)),
+    partition: PartitionIndex(0),
+};
 const NOW: Instant = Instant(1_000_000);
 /// The position of the checksum in a batch.
 const CRC: std::ops::Range<usize> = 17..21;
@@ -42,7 +48,10 @@ fn foreign(script: &mut Script<'_>) {
             let crc = crc32c::crc32c(&bytes[5..]).to_be_bytes();
             bytes[1..5].copy_from_slice(&crc);
         }
-        found.rows.push(SegmentRow { base, bytes: bytes.into() });
+        found.rows.push(SegmentRow {
+            base,
+            bytes: bytes.into(),
+        });
     }
     found.rows.sort_by_key(|row| row.base);
     found.rows.dedup_by_key(|row| row.base);
@@ -55,7 +64,10 @@ fn foreign(script: &mut Script<'_>) {
             bytes[..8].copy_from_slice(&base.0.to_be_bytes());
             seal(&mut bytes);
         }
-        found.tail.push(Chunk { base, bytes: bytes.into() });
+        found.tail.push(Chunk {
+            base,
+            bytes: bytes.into(),
+        });
     }
     found.tail.sort_by_key(|chunk| chunk.base);
     found.tail.dedup_by_key(|chunk| chunk.base);
@@ -141,7 +153,11 @@ fn damaged(script: &mut Script<'_>) {
         }
     }
     let last = found.rows.last().map_or(Offset(i64::MIN), |row| row.base);
-    found.tail = storage.chunks(ID).into_iter().filter(|chunk| chunk.base >= last).collect();
+    found.tail = storage
+        .chunks(ID)
+        .into_iter()
+        .filter(|chunk| chunk.base >= last)
+        .collect();
 
     let (mut log, reports) = open(&mut storage, &config, found);
     let sparse = log.segments().iter().any(|segment| segment.sparse);
@@ -153,11 +169,17 @@ fn damaged(script: &mut Script<'_>) {
         for (base, (next, _)) in stored.range(start..) {
             let cut = reports.iter().any(|report| report.end < *next);
             // A damaged last chunk may not tell how many offsets it had.
-            let cut = cut || (*base >= end && log.holes().last().is_some_and(|hole| hole.end == end));
+            let cut =
+                cut || (*base >= end && log.holes().last().is_some_and(|hole| hole.end == end));
             // Storage that has lost its newest chunks looks like storage that never had them.
-            let newest = *base >= end && chunks_gone.iter().any(|gone| *gone <= *base && *gone >= end);
-            let refused =
-                before.holes.iter().any(|hole| hole.at < *next && hole.next.is_none_or(|to| to > *base));
+            let newest = *base >= end
+                && chunks_gone
+                    .iter()
+                    .any(|gone| *gone <= *base && *gone >= end);
+            let refused = before
+                .holes
+                .iter()
+                .any(|hole| hole.at < *next && hole.next.is_none_or(|to| to > *base));
             assert!(
                 before.batches.contains_key(base) || cut || newest || refused,
                 "{base} is gone, and nothing tells: {reports:?}, {:?}",
@@ -170,10 +192,16 @@ fn damaged(script: &mut Script<'_>) {
         settle(&mut log, &mut storage);
         let after = read_all(&log, &storage);
         for hole in &before.holes {
-            let reaches =
-                |other: &Damaged| other.next.is_none_or(|next| hole.next.is_some_and(|to| next >= to));
+            let reaches = |other: &Damaged| {
+                other
+                    .next
+                    .is_none_or(|next| hole.next.is_some_and(|to| next >= to))
+            };
             assert!(
-                after.holes.iter().any(|other| other.at <= hole.at && reaches(other)),
+                after
+                    .holes
+                    .iter()
+                    .any(|other| other.at <= hole.at && reaches(other)),
                 "compaction covered up {hole:?}"
             );
         }
@@ -202,15 +230,23 @@ fn write(script: &mut Script<'_>, storage: &mut FaultyStorage, config: &LogConfi
                 // Leaves gaps in the offsets, as a compacted log of a leader does.
                 let batch = script.batch(BatchOptions::default(), NOW.as_timestamp());
                 let gap = i64::from(script.byte() % 4);
-                let epoch = log.latest_epoch().map_or(epoch, |latest| latest.0.max(epoch));
+                let epoch = log
+                    .latest_epoch()
+                    .map_or(epoch, |latest| latest.0.max(epoch));
                 let batch = placed(&batch, log.log_end_offset().0 + gap, epoch);
                 let _ = log.append_as_follower(&batch, NOW);
             }
             what => {
                 let producer = (what % 2 == 0).then_some((ProducerId(7), ProducerEpoch(0), 0));
-                let options = BatchOptions { producer, ..BatchOptions::default() };
+                let options = BatchOptions {
+                    producer,
+                    ..BatchOptions::default()
+                };
                 let batch = script.batch(options, NOW.as_timestamp());
-                let epoch = LeaderEpoch(log.latest_epoch().map_or(epoch, |latest| latest.0.max(epoch)));
+                let epoch = LeaderEpoch(
+                    log.latest_epoch()
+                        .map_or(epoch, |latest| latest.0.max(epoch)),
+                );
                 let _ = log.append_as_leader(&batch, epoch, NOW);
             }
         }
@@ -244,7 +280,14 @@ fn settle(log: &mut PartitionLog, storage: &mut FaultyStorage) {
 
 /// Removes the chunks of a range, and some rows.
 fn rewrite(storage: &mut FaultyStorage, from: Offset, to: Offset, gone: Vec<Offset>) {
-    storage.execute(IoOp::Rewrite { log: ID, from, to, chunks: Vec::new(), rows: Vec::new(), gone });
+    storage.execute(IoOp::Rewrite {
+        log: ID,
+        from,
+        to,
+        chunks: Vec::new(),
+        rows: Vec::new(),
+        gone,
+    });
 }
 
 /// Batches by base offset, each with the offset after it.
@@ -254,7 +297,12 @@ fn batches_of(chunks: &[Chunk]) -> Batches {
     let each = |chunk: &Chunk| {
         let found = stored_batches(chunk, false).map_while(Result::ok);
         found
-            .map(|(header, range)| (header.base_offset, (header.next_offset(), chunk.bytes.slice(range))))
+            .map(|(header, range)| {
+                (
+                    header.base_offset,
+                    (header.next_offset(), chunk.bytes.slice(range)),
+                )
+            })
             .collect::<Vec<_>>()
     };
     chunks.iter().flat_map(each).collect()
@@ -267,12 +315,19 @@ struct Readable {
 }
 
 fn read_all(log: &PartitionLog, storage: &FaultyStorage) -> Readable {
-    let mut readable = Readable { batches: Batches::new(), holes: Vec::new() };
+    let mut readable = Readable {
+        batches: Batches::new(),
+        holes: Vec::new(),
+    };
     let (mut at, end) = (log.log_start_offset(), log.log_end_offset());
     while at < end {
         let bytes = match log.read(at, end, 500, true) {
             ReadOutcome::Batches(bytes) => Ok(bytes),
-            ReadOutcome::NeedsIo(IoOp::Read { log: id, from, bytes_max }) => {
+            ReadOutcome::NeedsIo(IoOp::Read {
+                log: id,
+                from,
+                bytes_max,
+            }) => {
                 match log.supply(&storage.read(id, from, bytes_max), at, end, 500, true) {
                     // The read may have ended too early to see the end of the damage.
                     Err(Damaged { next: None, .. }) => {
@@ -285,12 +340,20 @@ fn read_all(log: &PartitionLog, storage: &FaultyStorage) -> Readable {
         };
         match bytes {
             Ok(bytes) => {
-                assert!(!bytes.is_empty(), "nothing to read at {at}, below the end {end}");
+                assert!(
+                    !bytes.is_empty(),
+                    "nothing to read at {at}, below the end {end}"
+                );
                 for found in batches(&bytes) {
                     let (header, range) = found.expect("whole batches are given out");
-                    assert!(header.next_offset() > at, "{at}: what was asked for, or what comes after it");
+                    assert!(
+                        header.next_offset() > at,
+                        "{at}: what was asked for, or what comes after it"
+                    );
                     at = header.next_offset();
-                    readable.batches.insert(header.base_offset, (at, bytes.slice(range)));
+                    readable
+                        .batches
+                        .insert(header.base_offset, (at, bytes.slice(range)));
                 }
             }
             Err(hole) => {
@@ -313,28 +376,41 @@ fn read_all(log: &PartitionLog, storage: &FaultyStorage) -> Readable {
 /// not damage.)
 fn tells_the_truth(read: &Readable, stored: &Batches) {
     for (base, (_, bytes)) in &read.batches {
-        let forged = stored.values().all(|(_, known)| known.get(CRC) != bytes.get(CRC));
+        let forged = stored
+            .values()
+            .all(|(_, known)| known.get(CRC) != bytes.get(CRC));
         let known = stored.get(base).map(|(_, known)| known);
-        assert!(forged || known == Some(bytes), "{base} is not what was stored: {known:?}, {bytes:?}");
+        assert!(
+            forged || known == Some(bytes),
+            "{base} is not what was stored: {known:?}, {bytes:?}"
+        );
     }
 }
 
 /// Checks that the log accepts records and can be opened again.
 fn goes_on(mut log: PartitionLog, mut storage: FaultyStorage, config: LogConfig) {
     let batch = Script(&[0, 1, 2]).batch(BatchOptions::default(), NOW.as_timestamp());
-    let epoch = log.latest_epoch().map_or(LeaderEpoch(0), |latest| LeaderEpoch(latest.0.max(0)));
+    let epoch = log
+        .latest_epoch()
+        .map_or(LeaderEpoch(0), |latest| LeaderEpoch(latest.0.max(0)));
     // The fuzzer's offsets are so large that no more records fit.
     if log.log_end_offset().0 > i64::MAX / 2 {
         return;
     }
-    log.append_as_leader(&batch, epoch, NOW).expect("a log that was opened takes records");
+    log.append_as_leader(&batch, epoch, NOW)
+        .expect("a log that was opened takes records");
     settle(&mut log, &mut storage);
     let found = storage.recovered().logs.remove(&ID).unwrap_or_default();
     let (again, reports) = open(&mut storage, &config, found);
-    let cut = reports.iter().find(|report| !matches!(report.reason, CutReason::UnreadableRow { .. }));
+    let cut = reports
+        .iter()
+        .find(|report| !matches!(report.reason, CutReason::UnreadableRow { .. }));
     assert_eq!(cut, None, "what was cut is cut in storage too");
     assert_eq!(again.log_end_offset(), log.log_end_offset());
-    assert!(!matches!(storage.execute(IoOp::DeleteLog { log: ID }), IoResult::Failed(_)));
+    assert!(!matches!(
+        storage.execute(IoOp::DeleteLog { log: ID }),
+        IoResult::Failed(_)
+    ));
 }
 
 /// The inputs with which a run starts.

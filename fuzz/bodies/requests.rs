@@ -8,9 +8,13 @@ use tabmq::broker::Broker;
 use tabmq::config::{BrokerConfig, Profile};
 use tabmq::protocol::frame::FrameReader;
 use tabmq::protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use tabmq::protocol::messages::{self, CreateTopicsRequest, FindCoordinatorRequest, ProduceRequest};
+use tabmq::protocol::messages::{
+    self, CreateTopicsRequest, FindCoordinatorRequest, ProduceRequest,
+};
 use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{Request, Response, StrBytes, decode_request, decode_response, encode_request};
+use tabmq::protocol::{
+    Request, Response, StrBytes, decode_request, decode_response, encode_request,
+};
 use tabmq::sim::{ClientConn, Latencies, ToClient, World};
 use tabmq::time::{Duration, Instant};
 use tabmq::types::BrokerId;
@@ -42,14 +46,27 @@ pub fn run(data: &[u8]) {
 
 /// The responses that have an error.
 pub fn refusals(data: &[u8]) -> Vec<Response> {
-    let has_error = |text: String| text.split("error_code: ").skip(1).any(|rest| !rest.starts_with('0'));
-    responses(data).into_iter().filter(|response| has_error(format!("{response:?}"))).collect()
+    let has_error = |text: String| {
+        text.split("error_code: ")
+            .skip(1)
+            .any(|rest| !rest.starts_with('0'))
+    };
+    responses(data)
+        .into_iter()
+        .filter(|response| has_error(format!("{response:?}")))
+        .collect()
 }
 
 /// The valid requests of `tests/clients/kafka/beside-kafka/requests.txt`, as `WrongFields.java --frames` prints them.
 pub fn seeds() -> Vec<Vec<u8>> {
-    let byte = |line: &str, at: usize| u8::from_str_radix(&line[at..at + 2], 16).expect("the file is hex");
-    let bytes = |line: &str| (0..line.len()).step_by(2).map(|at| byte(line, at)).collect();
+    let byte =
+        |line: &str, at: usize| u8::from_str_radix(&line[at..at + 2], 16).expect("the file is hex");
+    let bytes = |line: &str| {
+        (0..line.len())
+            .step_by(2)
+            .map(|at| byte(line, at))
+            .collect()
+    };
     include_str!("requests.txt").lines().map(bytes).collect()
 }
 
@@ -63,16 +80,26 @@ fn responses(data: &[u8]) -> Vec<Response> {
     static NEW: Client = Client::of_new_broker();
     }
     let mut client = NEW.with(Client::clone);
-    let topic = client.world.broker(BROKER).and_then(|broker| broker.image().topic_named(&"fields".into()));
+    let topic = client
+        .world
+        .broker(BROKER)
+        .and_then(|broker| broker.image().topic_named(&"fields".into()));
     let topic_id = topic.expect("the topic was created").0.0;
     let mut data = data.to_vec();
-    while let Some(at) = data.windows(TOPIC_ID.len()).position(|bytes| bytes == TOPIC_ID) {
+    while let Some(at) = data
+        .windows(TOPIC_ID.len())
+        .position(|bytes| bytes == TOPIC_ID)
+    {
         data[at..at + TOPIC_ID.len()].copy_from_slice(topic_id.as_bytes());
     }
     let (mut script, mut responses) = (Script(&data), Vec::new());
-    for frame in std::iter::from_fn(|| (!script.is_over()).then(|| script.bytes())).take(REQUESTS_MAX) {
+    for frame in
+        std::iter::from_fn(|| (!script.is_over()).then(|| script.bytes())).take(REQUESTS_MAX)
+    {
         match decode_request(Bytes::copy_from_slice(frame)) {
-            Ok(read) if is_fuzzed(read.key as i16) => responses.extend(client.ask(read.version, read.body)),
+            Ok(read) if is_fuzzed(read.key as i16) => {
+                responses.extend(client.ask(read.version, read.body))
+            }
             _ if frame.is_empty() => client.world.run_for(PAUSE),
             _ => {}
         }
@@ -100,17 +127,38 @@ impl Client {
     /// Starts a broker with its coordinators, two topics and some records.
     fn of_new_broker() -> Self {
         let mut config = BrokerConfig::new(Profile::Lab, BROKER, vec![BROKER]);
-        CONFIGS.iter().for_each(|(name, value)| config.set(name, value).expect("the config is valid"));
-        let mut world = World::new(1, Instant(1_800_000_000_000), vec![config], Latencies::default());
+        CONFIGS
+            .iter()
+            .for_each(|(name, value)| config.set(name, value).expect("the config is valid"));
+        let mut world = World::new(
+            1,
+            Instant(1_800_000_000_000),
+            vec![config],
+            Latencies::default(),
+        );
         wait_for_broker(&mut world);
-        let mut client = Client { conn: world.connect(BROKER), world };
+        let mut client = Client {
+            conn: world.connect(BROKER),
+            world,
+        };
         let text = |text: &str| StrBytes::from_string(text.to_owned());
-        let topic = messages::create_topics_request::CreatableTopic::default().with_num_partitions(2);
-        let topics = ["fields", "marked"]
-            .map(|name| topic.clone().with_name(text(name).into()).with_replication_factor(1));
-        client.ask(7, CreateTopicsRequest::default().with_topics(topics.into()).with_timeout_ms(1000).into());
-        let find =
-            FindCoordinatorRequest::default().with_coordinator_keys(vec![text("g:VFRUVFRUVFRUVFRUVFRUVA:0")]);
+        let topic =
+            messages::create_topics_request::CreatableTopic::default().with_num_partitions(2);
+        let topics = ["fields", "marked"].map(|name| {
+            topic
+                .clone()
+                .with_name(text(name).into())
+                .with_replication_factor(1)
+        });
+        client.ask(
+            7,
+            CreateTopicsRequest::default()
+                .with_topics(topics.into())
+                .with_timeout_ms(1000)
+                .into(),
+        );
+        let find = FindCoordinatorRequest::default()
+            .with_coordinator_keys(vec![text("g:VFRUVFRUVFRUVFRUVFRUVA:0")]);
         for key_type in 0..3 {
             client.ask(6, find.clone().with_key_type(key_type).into());
         }
@@ -120,11 +168,16 @@ impl Client {
             batch.push(client.world.now().as_timestamp(), None, Some(b"value"), &[]);
         }
         let records = PartitionProduceData::default().with_records(Some(batch.build()));
-        let topic =
-            TopicProduceData::default().with_name(text("fields").into()).with_partition_data(vec![records]);
+        let topic = TopicProduceData::default()
+            .with_name(text("fields").into())
+            .with_partition_data(vec![records]);
         client.ask(
             9,
-            ProduceRequest::default().with_acks(1).with_timeout_ms(1000).with_topic_data(vec![topic]).into(),
+            ProduceRequest::default()
+                .with_acks(1)
+                .with_timeout_ms(1000)
+                .with_topic_data(vec![topic])
+                .into(),
         );
         client
     }
@@ -132,8 +185,10 @@ impl Client {
     /// `None` if the request waits for long, or the broker closes the connection. The next request then has a new one.
     fn ask(&mut self, version: i16, request: Request) -> Option<Response> {
         let (key, until) = (request.key(), self.world.now() + PAUSE);
-        self.world
-            .send(self.conn, encode_request(version, 1, None, request).expect("read, so it can be written"));
+        self.world.send(
+            self.conn,
+            encode_request(version, 1, None, request).expect("read, so it can be written"),
+        );
         let mut reader = FrameReader::new(usize::MAX / 2);
         while self.world.step(until) {
             if let Some(ToClient::Bytes(conn, bytes)) = self.world.pop_inbox()

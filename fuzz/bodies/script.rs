@@ -13,7 +13,9 @@ impl<'a> Script<'a> {
     }
 
     pub fn byte(&mut self) -> u8 {
-        let Some((first, rest)) = self.0.split_first() else { return 0 };
+        let Some((first, rest)) = self.0.split_first() else {
+            return 0;
+        };
         self.0 = rest;
         *first
     }
@@ -52,10 +54,22 @@ impl<'a> Script<'a> {
             let what = self.byte();
             let key = [b'a' + what % 5];
             let value = vec![what; usize::from(what) * 2];
-            let headers = [("h".to_owned(), (what & 1 == 1).then(|| Bytes::from_static(b"header")))];
+            let headers = [(
+                "h".to_owned(),
+                (what & 1 == 1).then(|| Bytes::from_static(b"header")),
+            )];
             let value = (what & 0x30 != 0x30).then_some(value.as_slice());
-            let headers = if what & 8 == 8 { headers.as_slice() } else { &[] };
-            builder.push(timestamp + i64::from(what), (what != 7).then_some(&key[..]), value, headers);
+            let headers = if what & 8 == 8 {
+                headers.as_slice()
+            } else {
+                &[]
+            };
+            builder.push(
+                timestamp + i64::from(what),
+                (what != 7).then_some(&key[..]),
+                value,
+                headers,
+            );
         }
         builder.build()
     }
@@ -66,13 +80,21 @@ impl<'a> Script<'a> {
         match self.byte() % 6 {
             0 | 1 => {
                 let bit = 1 << (self.byte() % 8);
-                bytes.iter_mut().skip(at).take(1).for_each(|byte| *byte ^= bit);
+                bytes
+                    .iter_mut()
+                    .skip(at)
+                    .take(1)
+                    .for_each(|byte| *byte ^= bit);
             }
             2 => bytes.truncate(at),
             3 => bytes.extend_from_slice(self.bytes()),
             4 => {
                 let with = self.bytes();
-                bytes.iter_mut().skip(at).zip(with).for_each(|(byte, with)| *byte = *with);
+                bytes
+                    .iter_mut()
+                    .skip(at)
+                    .zip(with)
+                    .for_each(|(byte, with)| *byte = *with);
             }
             _ => {
                 let end = bytes.len().min(at + usize::from(self.byte()));
@@ -94,6 +116,14 @@ pub fn placed(batch: &[u8], base: i64, epoch: i32) -> Bytes {
 pub fn seal(batch: &mut [u8]) {
     let length = (batch.len() as i32 - 12).to_be_bytes();
     let crc = crc32c::crc32c(batch.get(21..).unwrap_or_default()).to_be_bytes();
-    batch.iter_mut().skip(8).zip(length).for_each(|(byte, new)| *byte = new);
-    batch.iter_mut().skip(17).zip(crc).for_each(|(byte, new)| *byte = new);
+    batch
+        .iter_mut()
+        .skip(8)
+        .zip(length)
+        .for_each(|(byte, new)| *byte = new);
+    batch
+        .iter_mut()
+        .skip(17)
+        .zip(crc)
+        .for_each(|(byte, new)| *byte = new);
 }

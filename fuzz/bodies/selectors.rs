@@ -21,7 +21,9 @@ pub fn run(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
     // `--` begins a comment only if a line break follows, so the negation below must see the same ones.
     for (prefix, text) in [("", text.to_string()), (CONVERTING, format!("{text}\n"))] {
-        let Ok(Some(selector)) = Selector::parse(&format!("{prefix}{text}")) else { continue };
+        let Ok(Some(selector)) = Selector::parse(&format!("{prefix}{text}")) else {
+            continue;
+        };
         let mut steps = 0;
         let matches = selector.matches(&|name| field(name), &mut steps);
         assert!(steps < 2 * STEPS_MAX);

@@ -13,24 +13,43 @@ use super::jms_connection::{
 
 const ACTIVEMQ: Protocol = Protocol {
     wire: || Box::<Stomp>::default(),
-    handshake: |client| format!("CONNECT\naccept-version:1.{}\nclient-id:c{client}\n\n\0", client + 1).into(),
+    handshake: |client| {
+        format!(
+            "CONNECT\naccept-version:1.{}\nclient-id:c{client}\n\n\0",
+            client + 1
+        )
+        .into()
+    },
     frame: |bytes| [bytes, &[0]].concat(),
     count: |bytes| {
         let mut client = StompClient::default();
         client.receive(&[bytes, b"RECEIPT\nlast:true\n\n\0"].concat());
         let frames = Vec::from_iter(std::iter::from_fn(|| client.pop()));
         assert!(
-            frames.last().is_some_and(|last| last.header("last").is_some()),
+            frames
+                .last()
+                .is_some_and(|last| last.header("last").is_some()),
             "the server sends whole frames"
         );
         let commands = ["CONNECTED", "MESSAGE", "RECEIPT", "ERROR"];
-        assert!(frames.iter().all(|frame| commands.iter().any(|command| frame.command == command)));
-        frames.iter().filter(|frame| frame.command == "MESSAGE").count()
+        assert!(
+            frames
+                .iter()
+                .all(|frame| commands.iter().any(|command| frame.command == command))
+        );
+        frames
+            .iter()
+            .filter(|frame| frame.command == "MESSAGE")
+            .count()
     },
 };
 
-const RABBITMQ: Protocol<rabbitmq::Connection> =
-    Protocol { wire: || (), handshake: ACTIVEMQ.handshake, frame: ACTIVEMQ.frame, count: ACTIVEMQ.count };
+const RABBITMQ: Protocol<rabbitmq::Connection> = Protocol {
+    wire: || (),
+    handshake: ACTIVEMQ.handshake,
+    frame: ACTIVEMQ.frame,
+    count: ACTIVEMQ.count,
+};
 
 impl Socket for rabbitmq::Connection {
     type Wire = ();

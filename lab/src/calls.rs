@@ -27,7 +27,11 @@ const QUIET_MS: i32 = 5000;
 const LISTED_MAX: usize = 400;
 
 #[derive(Deserialize)]
-#[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
+#[serde(
+    rename_all = "camelCase",
+    rename_all_fields = "camelCase",
+    deny_unknown_fields
+)]
 enum Call {
     Seek {
         to: i32,
@@ -135,15 +139,27 @@ impl Run {
             Call::Ledger {} => scene::ledger(&self.stage),
             Call::Logs {} => scene::logs(&self.stage),
             Call::Figure { name } => {
-                json!(Figure::parse(&name).map_err(|what| InputError::new("name", what))?.of(&self.stage))
+                json!(
+                    Figure::parse(&name)
+                        .map_err(|what| InputError::new("name", what))?
+                        .of(&self.stage)
+                )
             }
             Call::Traffic { about, last } => self.traffic(&about, last),
             Call::Story { last } => self.list(latest(self.facts(), last, Fact::is_notable)),
             Call::Marks {} => self.list(latest(&self.journal, LISTED_MAX, is_mark)),
             Call::Explain { fact } => self.explain(fact).into(),
-            Call::LastChange { topic, partition, of } => {
-                let change =
-                    why::last_change(self.facts(), &topic.as_str().into(), PartitionIndex(partition), &of);
+            Call::LastChange {
+                topic,
+                partition,
+                of,
+            } => {
+                let change = why::last_change(
+                    self.facts(),
+                    &topic.as_str().into(),
+                    PartitionIndex(partition),
+                    &of,
+                );
                 change.map(|fact| fact.id).into()
             }
             Call::Trace { record } => {
@@ -155,16 +171,21 @@ impl Run {
                 let facts = self.facts().iter().skip(from);
                 json!(
                     facts
-                        .filter(|fact| matches!(fact.what, What::Event { .. } | What::Process { .. }))
+                        .filter(|fact| matches!(
+                            fact.what,
+                            What::Event { .. } | What::Process { .. }
+                        ))
                         .collect::<Vec<_>>()
                 )
             }
             Call::Classify { frame } => guests::classify(&frame.into()),
-            Call::Restamp { frame, from, to } => {
-                guests::restamp(&frame.into(), from, to).map(hex::encode).into()
-            }
+            Call::Restamp { frame, from, to } => guests::restamp(&frame.into(), from, to)
+                .map(hex::encode)
+                .into(),
             Call::Peek { broker, frame } => {
-                guests::peek(&self.stage.lab.world, BrokerId(broker.0), frame.into()).map(hex::encode).into()
+                guests::peek(&self.stage.lab.world, BrokerId(broker.0), frame.into())
+                    .map(hex::encode)
+                    .into()
             }
             Call::Responses {} => self
                 .for_guests
@@ -187,7 +208,10 @@ impl Run {
         }
         let mut found = None;
         self.find(SEARCH_MS, |_, facts| {
-            found = facts.iter().find(|fact| is_of(kind, fact)).map(|fact| fact.id);
+            found = facts
+                .iter()
+                .find(|fact| is_of(kind, fact))
+                .map(|fact| fact.id);
             found.is_some()
         });
         found
@@ -196,15 +220,23 @@ impl Run {
     /// A check about something that does not exist never holds.
     fn until(&mut self, check: &Check) -> bool {
         self.find(SEARCH_MS, |stage, facts| {
-            !facts.is_empty() && check.holds(stage) && check.figures().all(|figure| figure.has_subject(stage))
+            !facts.is_empty()
+                && check.holds(stage)
+                && check.figures().all(|figure| figure.has_subject(stage))
         })
     }
 
     /// Goes to the time after which there are only heartbeats and empty fetches.
     fn settle(&mut self) -> bool {
-        let mut busy_at = self.script.commands.last().map_or(0, |last| last.at).max(self.now());
+        let mut busy_at = self
+            .script
+            .commands
+            .last()
+            .map_or(0, |last| last.at)
+            .max(self.now());
         let is_settled = self.find(busy_at - self.now() + SEARCH_MS, |stage, facts| {
-            let matters = |fact: &Rc<Fact>| fact.is_notable() || has_payload(fact) || is_commit(fact);
+            let matters =
+                |fact: &Rc<Fact>| fact.is_notable() || has_payload(fact) || is_commit(fact);
             if facts.iter().any(matters)
                 || stage.actors.iter().any(Actor::is_busy)
                 || !stage.operator.is_idle()
@@ -223,9 +255,11 @@ impl Run {
     fn traffic(&self, about: &[About], last: usize) -> Value {
         self.list(latest(self.facts(), last, |fact| match &fact.what {
             What::Frame(frame) => about.contains(&frame.about),
-            What::Stored { .. } => {
-                about.contains(if fact.records.is_empty() { &About::Routine } else { &About::Records })
-            }
+            What::Stored { .. } => about.contains(if fact.records.is_empty() {
+                &About::Routine
+            } else {
+                &About::Records
+            }),
             What::Committed { .. } => about.contains(&About::Records),
             _ => fact.is_notable(),
         }))
@@ -234,7 +268,8 @@ impl Run {
     fn explain(&self, id: FactId) -> Option<Value> {
         let fact = self.facts().get(id)?;
         let later = || self.facts()[id..].iter().map(Rc::as_ref);
-        let is_state = |fact: &Fact| fact.event().is_some() && !fact.is_decision() && !is_commit(fact);
+        let is_state =
+            |fact: &Fact| fact.event().is_some() && !fact.is_decision() && !is_commit(fact);
         let effects = later().filter(|other| other.cause == Some(id) && !is_state(other));
         let causes = why::why(self.facts(), id)
             .into_iter()
@@ -242,10 +277,15 @@ impl Run {
         let mut answer = json!({ "fact": self.shown(fact), "causes": Value::from_iter(causes), "effects": self.list(effects) });
         if let Some(frame) = fact.frame() {
             let request = frame.answers.unwrap_or(id);
-            let response =
-                later().find(|other| other.frame().is_some_and(|frame| frame.answers == Some(request)));
+            let response = later().find(|other| {
+                other
+                    .frame()
+                    .is_some_and(|frame| frame.answers == Some(request))
+            });
             // The input of the turn in which a parked request was answered is what it has waited for.
-            let awaited = response.and_then(|response| response.cause).filter(|cause| *cause != request);
+            let awaited = response
+                .and_then(|response| response.cause)
+                .filter(|cause| *cause != request);
             answer["frame"] = json!({
                 "fields": frames::fields(frame), "bytes": hex::encode(&frame.bytes), "request": self.shown(&self.journal[request]),
                 "response": response.map(|fact| self.shown(fact)), "awaited": awaited.map(|id| self.shown(&self.journal[id])),
@@ -267,7 +307,10 @@ impl Run {
 
     /// Everything that happened to a message of the queues.
     fn steps(&self, number: i32) -> Value {
-        let concerns = |fact: &&Fact| fact.of_queues().is_some_and(|fact| fact.messages.contains(&number));
+        let concerns = |fact: &&Fact| {
+            fact.of_queues()
+                .is_some_and(|fact| fact.messages.contains(&number))
+        };
         self.list(self.facts().iter().map(Rc::as_ref).filter(concerns))
     }
 
@@ -276,17 +319,33 @@ impl Run {
         let (mut place, mut groups) = (None, BTreeSet::new());
         self.list(self.facts().iter().map(Rc::as_ref).filter(|fact| {
             if let Some(
-                ClusterEvent::OffsetsCommitted { group, topic, partition, offset }
-                | ClusterEvent::SharedRecords { group, topic, partition, start: offset, .. },
+                ClusterEvent::OffsetsCommitted {
+                    group,
+                    topic,
+                    partition,
+                    offset,
+                }
+                | ClusterEvent::SharedRecords {
+                    group,
+                    topic,
+                    partition,
+                    start: offset,
+                    ..
+                },
             ) = fact.event()
             {
                 return place.is_some_and(|(of, at)| of == (topic, *partition) && at < *offset)
                     && groups.insert(group);
             }
-            let Some(index) = fact.records.iter().position(|other| *other == record) else { return false };
+            let Some(index) = fact.records.iter().position(|other| *other == record) else {
+                return false;
+            };
             match &fact.what {
                 What::Appended { place: first } => {
-                    place = Some(((&first.tp.topic, first.tp.partition), first.offset.plus(index as i64)))
+                    place = Some((
+                        (&first.tp.topic, first.tp.partition),
+                        first.offset.plus(index as i64),
+                    ))
                 }
                 What::Lost { .. } => place = None,
                 _ => {}
@@ -296,19 +355,27 @@ impl Run {
     }
 
     fn list<'a>(&self, facts: impl Iterator<Item = &'a Fact>) -> Value {
-        facts.take(LISTED_MAX).map(|fact| self.shown(fact)).collect()
+        facts
+            .take(LISTED_MAX)
+            .map(|fact| self.shown(fact))
+            .collect()
     }
 
     /// A fact with its records as people know them. A frame that was dropped has no time of arrival.
     fn shown(&self, fact: &Fact) -> Value {
         let mut json = json!(fact);
-        let entries = || fact.records.iter().filter_map(|id| self.stage.lab.ledger.records.get(*id));
+        let entries = || {
+            fact.records
+                .iter()
+                .filter_map(|id| self.stage.lab.ledger.records.get(*id))
+        };
         json["numbers"] = entries().map(|entry| entry.number).collect();
         json["lane"] = json!(entries().find_map(|entry| entry.lane()));
         if let Some(arrives) = fact.frame().and_then(|frame| frame.arrives) {
             let then = &self.facts()[self.facts().partition_point(|other| other.at < arrives)..];
             let mut then = then.iter().take_while(|other| other.at == arrives);
-            if then.any(|other| other.cause == Some(fact.id) && matches!(other.what, What::Dropped)) {
+            if then.any(|other| other.cause == Some(fact.id) && matches!(other.what, What::Dropped))
+            {
                 json["arrives"] = Value::Null;
             }
         }
@@ -317,9 +384,22 @@ impl Run {
 }
 
 /// The last facts since time 0 that are `chosen`, in order.
-fn latest(facts: &[Rc<Fact>], count: usize, chosen: impl Fn(&Fact) -> bool) -> impl Iterator<Item = &Fact> {
-    let newest_first = facts.iter().rev().map(Rc::as_ref).take_while(|fact| fact.at >= 0);
-    newest_first.filter(|fact| chosen(fact)).take(count.min(LISTED_MAX)).collect::<Vec<_>>().into_iter().rev()
+fn latest(
+    facts: &[Rc<Fact>],
+    count: usize,
+    chosen: impl Fn(&Fact) -> bool,
+) -> impl Iterator<Item = &Fact> {
+    let newest_first = facts
+        .iter()
+        .rev()
+        .map(Rc::as_ref)
+        .take_while(|fact| fact.at >= 0);
+    newest_first
+        .filter(|fact| chosen(fact))
+        .take(count.min(LISTED_MAX))
+        .collect::<Vec<_>>()
+        .into_iter()
+        .rev()
 }
 
 /// `kind` is `any`, `frame`, `storage`, `decision`, or the type of a decision such as `brokerFenced`.
@@ -328,7 +408,9 @@ fn is_of(kind: &str, fact: &Fact) -> bool {
         "any" => {
             fact.is_notable()
                 || has_payload(fact)
-                || fact.frame().is_some_and(|frame| frame.about != About::Routine)
+                || fact
+                    .frame()
+                    .is_some_and(|frame| frame.about != About::Routine)
         }
         "frame" => fact.frame().is_some(),
         "storage" => matches!(fact.what, What::Stored { .. }),
@@ -348,6 +430,11 @@ fn is_commit(fact: &Fact) -> bool {
 
 fn is_mark(fact: &Fact) -> bool {
     fact.is_order()
-        || matches!(fact.what, What::Violation { .. } | What::Lost { acked: 1.., .. })
-        || fact.of_queues().is_some_and(|fact| matches!(fact.step, Step::Vanished))
+        || matches!(
+            fact.what,
+            What::Violation { .. } | What::Lost { acked: 1.., .. }
+        )
+        || fact
+            .of_queues()
+            .is_some_and(|fact| matches!(fact.step, Step::Vanished))
 }

@@ -46,7 +46,13 @@ impl Feature {
     }
 
     pub fn name(self) -> &'static str {
-        ["Kafka", "queues", "JMS", "a single active consumer", "services"][self as usize]
+        [
+            "Kafka",
+            "queues",
+            "JMS",
+            "a single active consumer",
+            "services",
+        ][self as usize]
     }
 }
 
@@ -65,8 +71,12 @@ pub struct Timed {
 impl Timed {
     /// Reads `{ "at": 100, "do": "crash", "broker": 1 }`. `at` counts from `begin`, and is 0 by default.
     pub fn read(json: &Value, begin: i32) -> Read<Self> {
-        let mut fields = json.as_object().ok_or_else(|| InputError::new("", "must be an object"))?.clone();
-        let at: Time = read(&fields.remove("at").unwrap_or(0.into())).map_err(|error| error.within("at"))?;
+        let mut fields = json
+            .as_object()
+            .ok_or_else(|| InputError::new("", "must be an object"))?
+            .clone();
+        let at: Time =
+            read(&fields.remove("at").unwrap_or(0.into())).map_err(|error| error.within("at"))?;
         let Some(Value::String(name)) = fields.remove("do") else {
             return Err(InputError::new("do", "must be the name of a command"));
         };
@@ -74,13 +84,21 @@ impl Timed {
         let command = Command::read(&name, &fields, &service)?;
         let instances = (2..=service.instances.0)
             .map(|number| {
-                fields.insert("client".to_owned(), format!("{}-{number}", service.name).into());
+                fields.insert(
+                    "client".to_owned(),
+                    format!("{}-{number}", service.name).into(),
+                );
                 Command::read(&name, &fields, &service)
             })
             .collect::<Read<_>>()?;
         let (at, mut json) = (begin + at.0, json.clone());
         json["at"] = at.into();
-        Ok(Self { at, command, instances, json })
+        Ok(Self {
+            at,
+            command,
+            instances,
+            json,
+        })
     }
 }
 
@@ -144,7 +162,10 @@ impl Command {
         let fields = with_defaults(fields.clone(), Self::fields(name));
         // In this form serde can name the field that is wrong.
         let mut command: Command = read(&json!({ name: fields })).map_err(|error| {
-            let place = error.place.strip_prefix(name).map_or("do", |place| place.trim_start_matches('.'));
+            let place = error
+                .place
+                .strip_prefix(name)
+                .map_or("do", |place| place.trim_start_matches('.'));
             InputError::new(place, error.what.replace("unknown variant", "unknown word"))
         })?;
         let own = match &mut command {
@@ -166,9 +187,16 @@ impl Command {
     pub fn feature(&self) -> Feature {
         use Command::*;
         match self {
-            _ if self.new_client().is_some_and(|(_, service)| service.is_given) => Feature::Services,
+            _ if self
+                .new_client()
+                .is_some_and(|(_, service)| service.is_given) =>
+            {
+                Feature::Services
+            }
             Queue(spec) if spec.single_active_consumer.is_some() => Feature::SingleActiveConsumer,
-            Exchange(_) | Queue(_) | Bind(_) | Unbind(_) | Publisher(_) | Worker(_) => Feature::Queues,
+            Exchange(_) | Queue(_) | Bind(_) | Unbind(_) | Publisher(_) | Worker(_) => {
+                Feature::Queues
+            }
             CrashQueueServer {} | FreezeQueueServer {} | StartQueueServer {} => Feature::Queues,
             Sender(_) | Receiver(_) => Feature::Jms,
             _ => Feature::Kafka,
@@ -208,9 +236,11 @@ impl Command {
     fn check(&self) -> Read<()> {
         match self {
             Command::Link { from, to, .. } => require(from != to, "to", "must be another broker"),
-            Command::Seek { offset, time, .. } => {
-                require(offset.is_some() != time.is_some(), "", "needs either `offset` or `time`")
-            }
+            Command::Seek { offset, time, .. } => require(
+                offset.is_some() != time.is_some(),
+                "",
+                "needs either `offset` or `time`",
+            ),
             Command::Producer(spec) => require(
                 spec.idempotent != Some(true) || spec.acks == Acks::ALL,
                 "idempotent",
@@ -223,8 +253,16 @@ impl Command {
                     "transactional",
                     "needs an `output` topic",
                 )?;
-                require(!is_shared || spec.output.is_none(), "output", "is not for share groups")?;
-                require(!is_shared || !spec.transactional, "transactional", "is not for share groups")
+                require(
+                    !is_shared || spec.output.is_none(),
+                    "output",
+                    "is not for share groups",
+                )?;
+                require(
+                    !is_shared || !spec.transactional,
+                    "transactional",
+                    "is not for share groups",
+                )
             }
             Command::Sender(spec) => spec.check(),
             Command::Receiver(spec) => spec.check(),
@@ -287,7 +325,9 @@ spec! {
 impl ConsumerSpec {
     /// The topics to which it may write.
     pub fn written(&self) -> impl Iterator<Item = &Name> {
-        self.output.iter().chain(self.service.targets().map(|target| &target.name))
+        self.output
+            .iter()
+            .chain(self.service.targets().map(|target| &target.name))
     }
 }
 
@@ -373,12 +413,15 @@ impl Described for Configs {
 
 impl Configs {
     pub fn pairs(&self) -> impl Iterator<Item = (String, String)> {
-        self.0.iter().map(|(name, value)| (name.clone(), text_of(value)))
+        self.0
+            .iter()
+            .map(|(name, value)| (name.clone(), text_of(value)))
     }
 }
 
 fn text_of(json: &Value) -> String {
-    json.as_str().map_or_else(|| json.to_string(), str::to_owned)
+    json.as_str()
+        .map_or_else(|| json.to_string(), str::to_owned)
 }
 
 /// The name of a client, a topic, a group or a key: short enough for the picture, and one word in a check.
@@ -396,7 +439,9 @@ impl Name {
     /// Checks a name that may have `max` characters.
     pub fn up_to(name: &str, max: usize) -> Result<Self, String> {
         let is_word = name.starts_with(char::is_alphabetic)
-            && name.chars().all(|letter| letter.is_alphanumeric() || "._-".contains(letter));
+            && name
+                .chars()
+                .all(|letter| letter.is_alphanumeric() || "._-".contains(letter));
         if is_word && name.chars().count() <= max {
             return Ok(Self::of(name));
         }

@@ -67,7 +67,11 @@ pub struct Place {
 }
 
 #[derive(Debug, Serialize)]
-#[serde(tag = "kind", rename_all = "camelCase", rename_all_fields = "camelCase")]
+#[serde(
+    tag = "kind",
+    rename_all = "camelCase",
+    rename_all_fields = "camelCase"
+)]
 pub enum What {
     Command {
         #[serde(serialize_with = "as_written")]
@@ -165,7 +169,12 @@ impl Process {
         ) {
             return Ok(());
         }
-        Err(coded!("clientState", "{name} is {state}", name, state = format!("{self:?}").to_lowercase()))
+        Err(coded!(
+            "clientState",
+            "{name} is {state}",
+            name,
+            state = format!("{self:?}").to_lowercase()
+        ))
     }
 }
 
@@ -201,15 +210,27 @@ pub enum About {
 
 impl Fact {
     pub fn frame(&self) -> Option<&Frame> {
-        if let What::Frame(frame) = &self.what { Some(frame) } else { None }
+        if let What::Frame(frame) = &self.what {
+            Some(frame)
+        } else {
+            None
+        }
     }
 
     pub fn event(&self) -> Option<&ClusterEvent> {
-        if let What::Event { event, .. } = &self.what { Some(event) } else { None }
+        if let What::Event { event, .. } = &self.what {
+            Some(event)
+        } else {
+            None
+        }
     }
 
     pub fn of_queues(&self) -> Option<&QueueFact> {
-        if let What::Queue(fact) = &self.what { Some(fact) } else { None }
+        if let What::Queue(fact) = &self.what {
+            Some(fact)
+        } else {
+            None
+        }
     }
 
     /// True if the quorum, the controller, a coordinator or a log has decided something that a learner can see.
@@ -227,10 +248,16 @@ impl Fact {
                 | LogCompacted { topic, .. },
             ) => !is_internal(topic.as_str()),
             // A moment later the group is stable.
-            Some(GroupState { state: "CompletingRebalance", .. }) => false,
+            Some(GroupState {
+                state: "CompletingRebalance",
+                ..
+            }) => false,
             Some(QuorumRole { role, .. }) => ["candidate", "leader", "resigned"].contains(role),
             Some(
-                ControllerActive { .. } | BrokerFenced { .. } | BrokerUnfenced { .. } | GroupState { .. },
+                ControllerActive { .. }
+                | BrokerFenced { .. }
+                | BrokerUnfenced { .. }
+                | GroupState { .. },
             ) => true,
             _ => false,
         }
@@ -238,8 +265,13 @@ impl Fact {
 
     /// True for a command that a person gave. The page's other views may send thousands of requests.
     pub fn is_order(&self) -> bool {
-        let What::Command { command } = &self.what else { return false };
-        !matches!(command.command, Command::Request { .. } | Command::HangUp { .. })
+        let What::Command { command } = &self.what else {
+            return false;
+        };
+        !matches!(
+            command.command,
+            Command::Request { .. } | Command::HangUp { .. }
+        )
     }
 
     /// True for what belongs into the story of a run: commands, decisions, and what went wrong.
@@ -260,7 +292,10 @@ pub fn is_internal(topic: &str) -> bool {
 
 /// The name by which the page knows an event, such as `brokerFenced`.
 pub fn type_of(event: &ClusterEvent) -> String {
-    serde_json::json!(event)["type"].as_str().unwrap_or_default().to_owned()
+    serde_json::json!(event)["type"]
+        .as_str()
+        .unwrap_or_default()
+        .to_owned()
 }
 
 fn as_written<S: Serializer>(timed: &Timed, serializer: S) -> Result<S::Ok, S::Error> {

@@ -27,16 +27,28 @@ pub struct Field {
 
 impl Field {
     pub fn of(kind: impl Into<Value>) -> Self {
-        Self { kind: kind.into(), is_required: true, ..Self::default() }
+        Self {
+            kind: kind.into(),
+            is_required: true,
+            ..Self::default()
+        }
     }
 
     pub fn text(max: usize) -> Self {
-        Self { max: max as i64, ..Self::of("name") }
+        Self {
+            max: max as i64,
+            ..Self::of("name")
+        }
     }
 
     pub fn named(self, identifier: &str, default: Option<Value>) -> Self {
         let is_required = self.is_required && default.is_none();
-        Self { name: camel_case(identifier), is_required, default, ..self }
+        Self {
+            name: camel_case(identifier),
+            is_required,
+            default,
+            ..self
+        }
     }
 }
 
@@ -53,31 +65,47 @@ impl Described for bool {
 
 impl Described for u8 {
     fn field() -> Field {
-        Field { max: Self::MAX.into(), ..Field::of("number") }
+        Field {
+            max: Self::MAX.into(),
+            ..Field::of("number")
+        }
     }
 }
 
 impl Described for u32 {
     fn field() -> Field {
-        Field { max: Self::MAX.into(), ..Field::of("number") }
+        Field {
+            max: Self::MAX.into(),
+            ..Field::of("number")
+        }
     }
 }
 
 impl<const MIN: i32, const MAX: i32> Described for Whole<MIN, MAX> {
     fn field() -> Field {
-        Field { min: MIN.into(), max: MAX.into(), ..Field::of("number") }
+        Field {
+            min: MIN.into(),
+            max: MAX.into(),
+            ..Field::of("number")
+        }
     }
 }
 
 impl<T: Described> Described for Option<T> {
     fn field() -> Field {
-        Field { is_required: false, ..T::field() }
+        Field {
+            is_required: false,
+            ..T::field()
+        }
     }
 }
 
 impl<T: Described> Described for Vec<T> {
     fn field() -> Field {
-        Field { is_list: true, ..T::field() }
+        Field {
+            is_list: true,
+            ..T::field()
+        }
     }
 }
 
@@ -107,7 +135,11 @@ pub fn camel_case(identifier: &str) -> String {
     let mut name = String::new();
     for word in identifier.trim_start_matches("r#").split('_') {
         let (first, rest) = word.split_at(1);
-        name += &if name.is_empty() { first.to_ascii_lowercase() } else { first.to_ascii_uppercase() };
+        name += &if name.is_empty() {
+            first.to_ascii_lowercase()
+        } else {
+            first.to_ascii_uppercase()
+        };
         name += rest;
     }
     name

@@ -121,15 +121,24 @@ pub struct Count {
 
 impl Figure {
     pub fn new(measure: Measure, kind: Kind, name: &str) -> Self {
-        Self { measure, subject: Some(name.to_owned()), kind: Some(kind) }
+        Self {
+            measure,
+            subject: Some(name.to_owned()),
+            kind: Some(kind),
+        }
     }
 
     pub fn parse(text: &str) -> Result<Self, String> {
-        let (name, subject) =
-            text.split_once(':').map_or((text, None), |(name, of)| (name, Some(of.to_owned())));
-        let measure =
-            serde_json::from_value(name.into()).map_err(|_| format!("there is no figure `{name}`"))?;
-        Ok(Self { measure, subject, kind: None })
+        let (name, subject) = text
+            .split_once(':')
+            .map_or((text, None), |(name, of)| (name, Some(of.to_owned())));
+        let measure = serde_json::from_value(name.into())
+            .map_err(|_| format!("there is no figure `{name}`"))?;
+        Ok(Self {
+            measure,
+            subject,
+            kind: None,
+        })
     }
 
     pub fn feature(&self) -> Feature {
@@ -146,18 +155,29 @@ impl Figure {
         use Measure::*;
         let ledger = &stage.lab.ledger;
         let is_client = || stage.actors.iter().any(|actor| self.is(&actor.name));
-        let is_of_queues = || stage.queues.iter().any(|queues| queues.has(|name| self.is(name)));
+        let is_of_queues = || {
+            stage
+                .queues
+                .iter()
+                .any(|queues| queues.has(|name| self.is(name)))
+        };
         let is_place = || self.partitions(ledger).next().is_some();
         match self.measure {
             _ if self.subject.is_none() => true,
             _ if self.feature() > Feature::Kafka => is_of_queues(),
             Failures if is_of_queues() => true,
             Lag | Skipped if is_place() => true,
-            Delivered | DeliveredAgain | Processed | ProcessedAgain | Skipped | Lag | OutOfOrder
-            | KeyOutOfOrder | Idle | Revoked | PausedMs => self.groups(ledger).next().is_some(),
-            Leader | LeaderEpoch | Isr | Elr | LogStart | HighWatermark | LogEnd | Segments => is_place(),
+            Delivered | DeliveredAgain | Processed | ProcessedAgain | Skipped | Lag
+            | OutOfOrder | KeyOutOfOrder | Idle | Revoked | PausedMs => {
+                self.groups(ledger).next().is_some()
+            }
+            Leader | LeaderEpoch | Isr | Elr | LogStart | HighWatermark | LogEnd | Segments => {
+                is_place()
+            }
             Done | Requests | Failures => is_client(),
-            Errors => (1..200).filter_map(ErrorCode::try_from_code).any(|error| self.is(&wire_name(error))),
+            Errors => (1..200)
+                .filter_map(ErrorCode::try_from_code)
+                .any(|error| self.is(&wire_name(error))),
             Events | Violations => self.of(stage).value > 0,
             Controller | QuorumEpoch | Voters | Refusals => false,
             _ => is_client() || is_place(),
@@ -168,26 +188,44 @@ impl Figure {
         use Measure::*;
         let (ledger, now) = (&stage.lab.ledger, stage.now());
         let with_fate = |fate| places(self.records(ledger).filter(|entry| entry.fate(now) == fate));
-        let slots =
-            |chosen: fn(&Slot) -> bool| in_slots(ledger, self.slots(ledger).filter(|(_, slot)| chosen(slot)));
+        let slots = |chosen: fn(&Slot) -> bool| {
+            in_slots(ledger, self.slots(ledger).filter(|(_, slot)| chosen(slot)))
+        };
         let sum = |of: fn(&Partition) -> i64| {
-            plain(self.partitions(ledger).map(|(_, partition)| of(partition)).sum::<i64>())
+            plain(
+                self.partitions(ledger)
+                    .map(|(_, partition)| of(partition))
+                    .sum::<i64>(),
+            )
         };
         let read = |of: &dyn Fn(&Reading) -> Vec<RecordId>| {
-            places(self.groups(ledger).flat_map(of).map(|id| &ledger.records[id]))
+            places(
+                self.groups(ledger)
+                    .flat_map(of)
+                    .map(|id| &ledger.records[id]),
+            )
         };
         let counted = |name: &str| {
-            let counts =
-                ledger.counts.iter().filter(|((figure, subject), _)| *figure == name && self.is(subject));
+            let counts = ledger
+                .counts
+                .iter()
+                .filter(|((figure, subject), _)| *figure == name && self.is(subject));
             plain(counts.map(|(_, count)| count).sum::<i64>())
         };
-        let of_queues = |of: &dyn Fn(&QueueSide) -> Count| stage.queues.as_ref().map(of).unwrap_or_default();
+        let of_queues =
+            |of: &dyn Fn(&QueueSide) -> Count| stage.queues.as_ref().map(of).unwrap_or_default();
         let messages =
             |what| of_queues(&|queues| numbered(queues.ledger.counted(what, |name| self.is(name))));
-        let sizes = || self.partitions(ledger).map(|(_, partition)| partition.slots.len());
+        let sizes = || {
+            self.partitions(ledger)
+                .map(|(_, partition)| partition.slots.len())
+        };
         match self.measure {
             Sent => places(self.records(ledger)),
-            Acked => places(self.records(ledger).filter(|entry| matches!(entry.told, Told::Acked(_)))),
+            Acked => places(
+                self.records(ledger)
+                    .filter(|entry| matches!(entry.told, Told::Acked(_))),
+            ),
             Waiting => with_fate(Fate::Waiting),
             Failed => with_fate(Fate::Failed),
             Lost => with_fate(Fate::Lost),
@@ -197,17 +235,29 @@ impl Figure {
             Aborted => slots(|slot| slot.is_aborted),
             Duplicates => self.duplicates(ledger),
             LatencyMs => self.latency(ledger),
-            PartitionsUsed => plain(self.placed(ledger).map(|(_, tp)| tp).collect::<BTreeSet<_>>().len()),
+            PartitionsUsed => plain(
+                self.placed(ledger)
+                    .map(|(_, tp)| tp)
+                    .collect::<BTreeSet<_>>()
+                    .len(),
+            ),
             Largest => plain(sizes().max().unwrap_or(0)),
             Smallest => plain(sizes().min().unwrap_or(0)),
             Switches => plain(
-                self.placed(ledger).zip(self.placed(ledger).skip(1)).filter(|(a, b)| a.1 != b.1).count(),
+                self.placed(ledger)
+                    .zip(self.placed(ledger).skip(1))
+                    .filter(|(a, b)| a.1 != b.1)
+                    .count(),
             ),
             SplitKeys => self.split_keys(ledger),
 
             Delivered => read(&|group| group.uses.keys().copied().collect()),
             DeliveredAgain => read(&|group| {
-                group.uses.iter().flat_map(|(id, uses)| (1..uses.delivered).map(|_| *id)).collect()
+                group
+                    .uses
+                    .iter()
+                    .flat_map(|(id, uses)| (1..uses.delivered).map(|_| *id))
+                    .collect()
             }),
             Processed => read(&|group| processed(ledger, group, true)),
             ProcessedAgain => read(&|group| processed(ledger, group, false)),
@@ -215,19 +265,27 @@ impl Figure {
             KeyOutOfOrder => read(&|group| overtaken(group, |id| ledger.records[id].key.clone())),
             Skipped | Lag => self.unread(stage),
             Idle => {
-                let members =
-                    stage.actors.iter().filter(|actor| actor.group().is_some_and(|group| self.is(group)));
+                let members = stage
+                    .actors
+                    .iter()
+                    .filter(|actor| actor.group().is_some_and(|group| self.is(group)));
                 plain(
                     members
                         .filter(|actor| {
-                            actor.status.state == Process::Running && actor.status.partitions.is_empty()
+                            actor.status.state == Process::Running
+                                && actor.status.partitions.is_empty()
                         })
                         .count(),
                 )
             }
             PausedMs => {
-                let open = |group: &Reading| group.unowned.values().map(|since| now - since).sum::<i32>();
-                plain(self.groups(ledger).map(|group| group.paused_ms + open(group)).sum::<i32>())
+                let open =
+                    |group: &Reading| group.unowned.values().map(|since| now - since).sum::<i32>();
+                plain(
+                    self.groups(ledger)
+                        .map(|group| group.paused_ms + open(group))
+                        .sum::<i32>(),
+                )
             }
 
             Leader => sum(|partition| partition.leader.map_or(0, |id| id.0.into())),
@@ -249,8 +307,16 @@ impl Figure {
             ),
             Controller => plain(stage.controller().map_or(0, |id| id.0)),
             QuorumEpoch => {
-                let brokers = stage.hosts.ids().filter_map(|id| stage.lab.world.broker(id));
-                plain(brokers.map(|broker| broker.quorum().epoch().0).max().unwrap_or(0))
+                let brokers = stage
+                    .hosts
+                    .ids()
+                    .filter_map(|id| stage.lab.world.broker(id));
+                plain(
+                    brokers
+                        .map(|broker| broker.quorum().epoch().0)
+                        .max()
+                        .unwrap_or(0),
+                )
             }
             Voters => plain(stage.voters().len()),
             Revoked => counted("revoked"),
@@ -277,7 +343,9 @@ impl Figure {
             DeadLettered => messages(Counted::DeadLettered),
             Discarded => messages(Counted::Discarded),
             Ready => of_queues(&|queues| plain(queues.queue_count("ready", |name| self.is(name)))),
-            Unacked => of_queues(&|queues| plain(queues.queue_count("unacked", |name| self.is(name)))),
+            Unacked => {
+                of_queues(&|queues| plain(queues.queue_count("unacked", |name| self.is(name))))
+            }
             DrainMs => of_queues(&|queues| plain(queues.drain_ms(|name| self.is(name)))),
         }
     }
@@ -292,24 +360,43 @@ impl Figure {
 
     /// True if the subject is this partition or its topic.
     fn covers(&self, tp: &TopicPartition) -> bool {
-        let index =
-            || self.subject.as_ref()?.strip_prefix(tp.topic.as_str())?.strip_prefix('-')?.parse().ok();
+        let index = || {
+            self.subject
+                .as_ref()?
+                .strip_prefix(tp.topic.as_str())?
+                .strip_prefix('-')?
+                .parse()
+                .ok()
+        };
         self.is_the(Kind::Topic, tp.topic.as_str())
             || (self.kind.is_none() && index() == Some(tp.partition.0))
     }
 
     fn concerns(&self, entry: &Entry) -> bool {
         self.is_the(Kind::Topic, entry.topic.as_str())
-            || entry.producer.as_ref().is_some_and(|name| self.is_the(Kind::Client, name))
-            || entry.place.as_ref().is_some_and(|place| self.covers(&place.tp))
+            || entry
+                .producer
+                .as_ref()
+                .is_some_and(|name| self.is_the(Kind::Client, name))
+            || entry
+                .place
+                .as_ref()
+                .is_some_and(|place| self.covers(&place.tp))
     }
 
     fn records<'a>(&self, ledger: &'a Ledger) -> impl Iterator<Item = &'a Entry> {
-        ledger.records.iter().filter(|entry| entry.producer.is_some() && self.concerns(entry))
+        ledger
+            .records
+            .iter()
+            .filter(|entry| entry.producer.is_some() && self.concerns(entry))
     }
 
-    fn placed<'a>(&self, ledger: &'a Ledger) -> impl Iterator<Item = (&'a Entry, &'a TopicPartition)> {
-        self.records(ledger).filter_map(|entry| Some((entry, &entry.place.as_ref()?.tp)))
+    fn placed<'a>(
+        &self,
+        ledger: &'a Ledger,
+    ) -> impl Iterator<Item = (&'a Entry, &'a TopicPartition)> {
+        self.records(ledger)
+            .filter_map(|entry| Some((entry, &entry.place.as_ref()?.tp)))
     }
 
     fn partitions<'a>(
@@ -320,7 +407,11 @@ impl Figure {
     }
 
     fn groups<'a>(&self, ledger: &'a Ledger) -> impl Iterator<Item = &'a Reading> {
-        ledger.groups.iter().filter(|(name, _)| self.is(name)).map(|(_, group)| group)
+        ledger
+            .groups
+            .iter()
+            .filter(|(name, _)| self.is(name))
+            .map(|(_, group)| group)
     }
 
     fn slots<'a>(&self, ledger: &'a Ledger) -> impl Iterator<Item = (Place, &'a Slot)> {
@@ -329,12 +420,22 @@ impl Figure {
             .iter()
             .flat_map(|(tp, partition)| partition.slots.iter().map(move |slot| (tp, slot)));
         all.filter(|(_, (_, slot))| self.concerns(&ledger.records[slot.record]))
-            .map(|(tp, (offset, slot))| (Place { tp: tp.clone(), offset: *offset }, slot))
+            .map(|(tp, (offset, slot))| {
+                (
+                    Place {
+                        tp: tp.clone(),
+                        offset: *offset,
+                    },
+                    slot,
+                )
+            })
     }
 
     fn duplicates(&self, ledger: &Ledger) -> Count {
         let mut seen = BTreeSet::new();
-        let visible = self.slots(ledger).filter(|(_, slot)| !slot.is_aborted && slot.open.is_none());
+        let visible = self
+            .slots(ledger)
+            .filter(|(_, slot)| !slot.is_aborted && slot.open.is_none());
         let again = visible.filter(|(place, slot)| {
             !seen.insert((ledger.records[slot.record].original, place.tp.topic.clone()))
         });
@@ -343,7 +444,11 @@ impl Figure {
 
     fn latency(&self, ledger: &Ledger) -> Count {
         let took = |entry: &Entry| {
-            if let Told::Acked(at) = entry.told { Some(i64::from(at - entry.sent_at)) } else { None }
+            if let Told::Acked(at) = entry.told {
+                Some(i64::from(at - entry.sent_at))
+            } else {
+                None
+            }
         };
         let times: Vec<i64> = self.records(ledger).filter_map(took).collect();
         plain(times.iter().sum::<i64>() / times.len().max(1) as i64)
@@ -352,16 +457,27 @@ impl Figure {
     fn split_keys(&self, ledger: &Ledger) -> Count {
         let mut homes = BTreeMap::<_, BTreeSet<_>>::new();
         for (entry, tp) in self.placed(ledger).filter(|(entry, _)| entry.key.is_some()) {
-            homes.entry((&entry.key, &tp.topic)).or_default().insert(tp.partition);
+            homes
+                .entry((&entry.key, &tp.topic))
+                .or_default()
+                .insert(tp.partition);
         }
-        plain(homes.values().filter(|partitions| partitions.len() > 1).count())
+        plain(
+            homes
+                .values()
+                .filter(|partitions| partitions.len() > 1)
+                .count(),
+        )
     }
 
     /// `lag`: the readable records from a group's committed offset on. `skipped`: see `is_skipped`.
     fn unread(&self, stage: &Stage) -> Count {
         let (ledger, mut found) = (&stage.lab.ledger, Vec::new());
         for (name, group) in &ledger.groups {
-            let read = ledger.partitions.iter().filter(|(tp, _)| group.topics.contains(&tp.topic));
+            let read = ledger
+                .partitions
+                .iter()
+                .filter(|(tp, _)| group.topics.contains(&tp.topic));
             for (tp, partition) in read.filter(|(tp, _)| self.is(name) || self.covers(tp)) {
                 let committed = group.committed.get(tp).copied().unwrap_or_default();
                 let slots = partition.slots.range(..partition.offsets.high_watermark);
@@ -369,7 +485,15 @@ impl Figure {
                     Measure::Lag => **offset >= committed && !slot.is_deleted && !slot.is_aborted,
                     _ => is_skipped(stage, name, tp, **offset, slot),
                 });
-                found.extend(slots.map(|(offset, slot)| (Place { tp: tp.clone(), offset: *offset }, slot)));
+                found.extend(slots.map(|(offset, slot)| {
+                    (
+                        Place {
+                            tp: tp.clone(),
+                            offset: *offset,
+                        },
+                        slot,
+                    )
+                }));
             }
         }
         in_slots(ledger, found.into_iter())
@@ -377,22 +501,38 @@ impl Figure {
 }
 
 /// True if a group has committed an offset behind a record that no member has processed or is about to.
-pub fn is_skipped(stage: &Stage, name: &Name, tp: &TopicPartition, offset: Offset, slot: &Slot) -> bool {
+pub fn is_skipped(
+    stage: &Stage,
+    name: &Name,
+    tp: &TopicPartition,
+    offset: Offset,
+    slot: &Slot,
+) -> bool {
     let ledger = &stage.lab.ledger;
     let group = &ledger.groups[name];
     // Compaction has left a later record in its place.
     let is_replaced = || slot.is_deleted && offset >= ledger.partitions[tp].offsets.start;
-    group.committed.get(tp).is_some_and(|committed| offset < *committed)
+    group
+        .committed
+        .get(tp)
+        .is_some_and(|committed| offset < *committed)
         && !(slot.is_aborted || group.has_processed(slot.record) || is_replaced())
-        && !stage.actors.iter().any(|actor| actor.group() == Some(name) && actor.holds(slot.record))
+        && !stage
+            .actors
+            .iter()
+            .any(|actor| actor.group() == Some(name) && actor.holds(slot.record))
 }
 
 /// Each time that a group processed a record for the first time, or not for the first time. Two copies of one original
 /// are the same record for whoever gets them.
 fn processed(ledger: &Ledger, group: &Reading, first: bool) -> Vec<RecordId> {
     let mut seen = BTreeSet::new();
-    let each = group.uses.iter().flat_map(|(id, uses)| (0..uses.processed).map(|_| *id));
-    each.filter(|id| seen.insert(ledger.records[*id].original) == first).collect()
+    let each = group
+        .uses
+        .iter()
+        .flat_map(|(id, uses)| (0..uses.processed).map(|_| *id));
+    each.filter(|id| seen.insert(ledger.records[*id].original) == first)
+        .collect()
 }
 
 /// The records that were processed after one of the same `series` that was sent later.
@@ -403,15 +543,26 @@ fn overtaken<S: Ord>(group: &Reading, series: impl Fn(RecordId) -> Option<S>) ->
         *newest = id.max(*newest);
         id < *newest
     };
-    group.order.iter().copied().filter(|id| series(*id).is_some_and(|series| is_late(*id, series))).collect()
+    group
+        .order
+        .iter()
+        .copied()
+        .filter(|id| series(*id).is_some_and(|series| is_late(*id, series)))
+        .collect()
 }
 
 fn plain(value: impl TryInto<i64>) -> Count {
-    Count { value: value.try_into().unwrap_or(i64::MAX), ..Count::default() }
+    Count {
+        value: value.try_into().unwrap_or(i64::MAX),
+        ..Count::default()
+    }
 }
 
 fn numbered(messages: Vec<i32>) -> Count {
-    Count { numbers: ranges(messages.iter().copied().map(i64::from).collect()), ..plain(messages.len()) }
+    Count {
+        numbers: ranges(messages.iter().copied().map(i64::from).collect()),
+        ..plain(messages.len())
+    }
 }
 
 fn places<'a>(entries: impl Iterator<Item = &'a Entry>) -> Count {
@@ -431,16 +582,26 @@ fn tally<'a>(records: impl Iterator<Item = (Option<Place>, &'a Entry)>) -> Count
             partitions.entry(place.tp).or_default().push(place.offset.0);
         }
     }
-    let texts: Vec<String> =
-        partitions.into_iter().map(|(tp, offsets)| format!("{tp}: {}", listed(&ranges(offsets)))).collect();
-    Count { value: numbers.len() as i64, offsets: texts.join("; "), numbers: ranges(numbers) }
+    let texts: Vec<String> = partitions
+        .into_iter()
+        .map(|(tp, offsets)| format!("{tp}: {}", listed(&ranges(offsets))))
+        .collect();
+    Count {
+        value: numbers.len() as i64,
+        offsets: texts.join("; "),
+        numbers: ranges(numbers),
+    }
 }
 
 /// The first and the last value of each range without a gap. One range more than `RANGES_MAX` says that there are more.
 fn ranges(mut values: Vec<i64>) -> Vec<[i64; 2]> {
     values.sort_unstable();
     values.dedup();
-    values.chunk_by(|a, b| a + 1 == *b).take(RANGES_MAX + 1).map(|run| [run[0], run[run.len() - 1]]).collect()
+    values
+        .chunk_by(|a, b| a + 1 == *b)
+        .take(RANGES_MAX + 1)
+        .map(|run| [run[0], run[run.len() - 1]])
+        .collect()
 }
 
 /// `4–6, 9`
@@ -479,7 +640,9 @@ impl TryFrom<String> for Check {
             (">", i64::gt),
         ];
         let comparisons = text.split(" and ").map(|part| {
-            let found = signs.iter().find_map(|(sign, compare)| Some((part.split_once(sign)?, *compare)));
+            let found = signs
+                .iter()
+                .find_map(|(sign, compare)| Some((part.split_once(sign)?, *compare)));
             let ((left, right), compare) =
                 found.ok_or_else(|| format!("`{part}` is not a comparison such as `lost > 0`"))?;
             let number = right.trim().parse().map(Operand::Number);

@@ -26,7 +26,10 @@ pub fn id_of(record: &Record) -> Option<RecordId> {
 pub fn source_of_dead_letter(record: &Record) -> Option<Place> {
     let topic: String = header(record, "__dlq.errors.topic")?;
     let tp = TopicPartition::new(topic.as_str(), header(record, "__dlq.errors.partition")?);
-    Some(Place { tp, offset: Offset(header(record, "__dlq.errors.offset")?) })
+    Some(Place {
+        tp,
+        offset: Offset(header(record, "__dlq.errors.offset")?),
+    })
 }
 
 fn header<T: FromStr>(record: &Record, wanted: &str) -> Option<T> {
@@ -36,7 +39,11 @@ fn header<T: FromStr>(record: &Record, wanted: &str) -> Option<T> {
 
 /// The Lab's records in some runs of batches.
 pub fn ids_in<'a>(runs: impl Iterator<Item = &'a Bytes>) -> Vec<RecordId> {
-    let each = runs.flat_map(|run| batches(run).map_while(Result::ok).map(|(_, range)| run.slice(range)));
+    let each = runs.flat_map(|run| {
+        batches(run)
+            .map_while(Result::ok)
+            .map(|(_, range)| run.slice(range))
+    });
     each.flat_map(|batch| decode_records(&batch).unwrap_or_default())
         .filter_map(|record| id_of(&record))
         .collect()
@@ -48,15 +55,25 @@ pub fn body(frame: &Bytes) -> Bytes {
 }
 
 pub fn produced(request: &Request) -> Vec<RecordId> {
-    let Request::Produce(body) = request else { return Vec::new() };
-    ids_in(body.topic_data.iter().flat_map(|topic| &topic.partition_data).flat_map(|part| &part.records))
+    let Request::Produce(body) = request else {
+        return Vec::new();
+    };
+    ids_in(
+        body.topic_data
+            .iter()
+            .flat_map(|topic| &topic.partition_data)
+            .flat_map(|part| &part.records),
+    )
 }
 
 /// The group whose offsets a request commits.
 pub fn committing_group(frame: &Frame) -> Option<String> {
-    let is_commit =
-        frame.answers.is_none() && matches!(frame.api, ApiKey::OffsetCommit | ApiKey::TxnOffsetCommit);
-    match decode_request(is_commit.then(|| body(&frame.bytes))?).ok()?.body {
+    let is_commit = frame.answers.is_none()
+        && matches!(frame.api, ApiKey::OffsetCommit | ApiKey::TxnOffsetCommit);
+    match decode_request(is_commit.then(|| body(&frame.bytes))?)
+        .ok()?
+        .body
+    {
         Request::OffsetCommit(body) => Some(body.group_id.to_string()),
         Request::TxnOffsetCommit(body) => Some(body.group_id.to_string()),
         _ => None,
@@ -66,12 +83,18 @@ pub fn committing_group(frame: &Frame) -> Option<String> {
 /// The batches in a response.
 pub fn fetched(response: &Response) -> Vec<&Bytes> {
     let runs: Vec<&Bytes> = match response {
-        Response::Fetch(body) => {
-            body.responses.iter().flat_map(|topic| &topic.partitions).flat_map(|part| &part.records).collect()
-        }
-        Response::ShareFetch(body) => {
-            body.responses.iter().flat_map(|topic| &topic.partitions).map(|part| &part.records).collect()
-        }
+        Response::Fetch(body) => body
+            .responses
+            .iter()
+            .flat_map(|topic| &topic.partitions)
+            .flat_map(|part| &part.records)
+            .collect(),
+        Response::ShareFetch(body) => body
+            .responses
+            .iter()
+            .flat_map(|topic| &topic.partitions)
+            .map(|part| &part.records)
+            .collect(),
         _ => Vec::new(),
     };
     runs.into_iter().filter(|run| !run.is_empty()).collect()
@@ -142,7 +165,9 @@ pub fn fields(frame: &Frame) -> String {
     let bytes = body(&frame.bytes);
     let text = match frame.answers {
         None => decode_request(bytes).map(|request| format!("{:#?}", request.body)),
-        Some(_) => decode_response(frame.api, frame.version, bytes).map(|(_, body)| format!("{body:#?}")),
+        Some(_) => {
+            decode_response(frame.api, frame.version, bytes).map(|(_, body)| format!("{body:#?}"))
+        }
     };
     text.map_or_else(|error| error.to_string(), |text| plain(&text))
 }
@@ -163,12 +188,20 @@ fn plain(debug: &str) -> String {
         }
         is_optional = line.ends_with("Some(");
         let line = line.trim_end_matches("Some(").trim_end_matches(['{', '[']);
-        text += &match line.find("b\"").filter(|at| *at == 0 || line[..*at].ends_with(": ")) {
+        text += &match line
+            .find("b\"")
+            .filter(|at| *at == 0 || line[..*at].ends_with(": "))
+        {
             Some(at) if line.len() > at + 3 => format!("{}(bytes)", &line[..at]),
             _ => line.replace(": None", ": null"),
         };
-        let code = line.strip_prefix("error_code: ").and_then(|code| code.parse().ok());
-        text.extend(code.and_then(ErrorCode::try_from_code).map(|error| format!(" ({})", wire_name(error))));
+        let code = line
+            .strip_prefix("error_code: ")
+            .and_then(|code| code.parse().ok());
+        text.extend(
+            code.and_then(ErrorCode::try_from_code)
+                .map(|error| format!(" ({})", wire_name(error))),
+        );
     }
     text.trim_start().to_owned()
 }

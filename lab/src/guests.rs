@@ -32,7 +32,10 @@ pub struct Guests {
 
 impl Guests {
     pub fn send(&mut self, lab: &mut Observed, number: u32, broker: BrokerId, frame: &[u8]) {
-        let conn = *self.conns.entry(number).or_insert_with(|| lab.world.connect(broker));
+        let conn = *self
+            .conns
+            .entry(number)
+            .or_insert_with(|| lab.world.connect(broker));
         lab.recorder.client = Some(Name::of(GUEST));
         lab.world.send(conn, Bytes::copy_from_slice(frame));
     }
@@ -44,7 +47,9 @@ impl Guests {
     }
 
     pub fn take(&mut self, what: &ToClient) {
-        let Some((&number, _)) = self.conns.iter().find(|(_, conn)| **conn == what.conn()) else { return };
+        let Some((&number, _)) = self.conns.iter().find(|(_, conn)| **conn == what.conn()) else {
+            return;
+        };
         match what {
             ToClient::Opened(_) => {}
             ToClient::Bytes(_, bytes) => self.arrived.push((number, Some(bytes.clone()))),
@@ -71,13 +76,19 @@ fn reads_if_exist(request: &Request) -> Option<Vec<&str>> {
     use Request::*;
     let name = format!("{:?}", request.key());
     match request {
-        Metadata(it) if it.allow_auto_topic_creation => {
-            it.topics.iter().flatten().map(|topic| Some(topic.name.as_ref()?.as_str())).collect()
+        Metadata(it) if it.allow_auto_topic_creation => it
+            .topics
+            .iter()
+            .flatten()
+            .map(|topic| Some(topic.name.as_ref()?.as_str()))
+            .collect(),
+        FindCoordinator(it) => INTERNAL_TOPICS
+            .iter()
+            .find(|topic| topic.keys as i8 == it.key_type)
+            .map(|topic| vec![topic.name]),
+        Metadata(_) | Fetch(_) | OffsetFetch(_) | OffsetForLeaderEpoch(_) | ApiVersions(_) => {
+            Some(vec![])
         }
-        FindCoordinator(it) => {
-            INTERNAL_TOPICS.iter().find(|topic| topic.keys as i8 == it.key_type).map(|topic| vec![topic.name])
-        }
-        Metadata(_) | Fetch(_) | OffsetFetch(_) | OffsetForLeaderEpoch(_) | ApiVersions(_) => Some(vec![]),
         _ => (name.starts_with("List") || name.contains("Describe")).then(Vec::new),
     }
 }
@@ -86,8 +97,13 @@ fn reads_if_exist(request: &Request) -> Option<Vec<&str>> {
 /// Otherwise the brokers would refuse the records, or delete them for their age.
 pub fn restamp(frame: &Bytes, from: i64, to: i64) -> Option<Bytes> {
     let request = decode_request(body(frame)).ok()?;
-    let Request::Produce(mut produce) = request.body else { return None };
-    let partitions = produce.topic_data.iter_mut().flat_map(|topic| &mut topic.partition_data);
+    let Request::Produce(mut produce) = request.body else {
+        return None;
+    };
+    let partitions = produce
+        .topic_data
+        .iter_mut()
+        .flat_map(|topic| &mut topic.partition_data);
     for records in partitions.flat_map(|partition| &mut partition.records) {
         let mut moved = records.to_vec();
         for (header, range) in batches(records).map_while(Result::ok) {
@@ -97,7 +113,13 @@ pub fn restamp(frame: &Bytes, from: i64, to: i64) -> Option<Bytes> {
         }
         *records = moved.into();
     }
-    encode_request(request.version, request.correlation_id, request.client_id.as_deref(), produce.into()).ok()
+    encode_request(
+        request.version,
+        request.correlation_id,
+        request.client_id.as_deref(),
+        produce.into(),
+    )
+    .ok()
 }
 
 /// The response that a broker would give now; `None` if it would give none.
@@ -105,7 +127,10 @@ pub fn peek(world: &World, broker: BrokerId, frame: Bytes) -> Option<Bytes> {
     let mut world = world.clone();
     world.set_latencies(
         Duration::ZERO,
-        Latencies { network_max: Duration::ZERO, storage_max: Duration::ZERO },
+        Latencies {
+            network_max: Duration::ZERO,
+            storage_max: Duration::ZERO,
+        },
     );
     let conn = world.connect(broker);
     world.send(conn, without_waiting(&frame).unwrap_or(frame));
@@ -123,7 +148,18 @@ pub fn peek(world: &World, broker: BrokerId, frame: Bytes) -> Option<Bytes> {
 /// A Fetch that neither waits for records nor opens a session, because the copy has no future.
 fn without_waiting(frame: &Bytes) -> Option<Bytes> {
     let request = decode_request(body(frame)).ok()?;
-    let Request::Fetch(fetch) = request.body else { return None };
-    let fetch = fetch.with_max_wait_ms(0).with_session_id(0).with_session_epoch(-1);
-    encode_request(request.version, request.correlation_id, Some(GUEST), fetch.into()).ok()
+    let Request::Fetch(fetch) = request.body else {
+        return None;
+    };
+    let fetch = fetch
+        .with_max_wait_ms(0)
+        .with_session_id(0)
+        .with_session_epoch(-1);
+    encode_request(
+        request.version,
+        request.correlation_id,
+        Some(GUEST),
+        fetch.into(),
+    )
+    .ok()
 }

@@ -26,7 +26,10 @@ pub struct Hosts {
 
 impl Hosts {
     pub fn ids(&self) -> impl Iterator<Item = BrokerId> {
-        self.states.iter().filter(|(_, state)| **state != Process::Removed).map(|(id, _)| *id)
+        self.states
+            .iter()
+            .filter(|(_, state)| **state != Process::Removed)
+            .map(|(id, _)| *id)
     }
 
     pub fn known(&self, broker: Broker) -> Done<BrokerId> {
@@ -43,9 +46,17 @@ impl Hosts {
     pub fn add(&mut self, lab: &mut Observed, cluster: &Cluster) -> Done {
         let id = BrokerId(self.states.len() as i32 + 1);
         if id.0 > BROKERS_MAX {
-            return Err(coded!("brokersMax", "a run has at most {max} brokers", max = BROKERS_MAX));
+            return Err(coded!(
+                "brokersMax",
+                "a run has at most {max} brokers",
+                max = BROKERS_MAX
+            ));
         }
-        lab.world.join(cluster.config_of(id).map_err(|error| Coded::other(error.to_string()))?);
+        lab.world.join(
+            cluster
+                .config_of(id)
+                .map_err(|error| Coded::other(error.to_string()))?,
+        );
         self.set(lab, id, Process::Running);
         Ok(())
     }
@@ -60,9 +71,17 @@ impl Hosts {
             (Frozen, Running) => lab.world.resume(id),
             (Crashed | Stopped, Running) => lab.world.start(id),
             (_, Removed)
-                if lab.ledger.partitions.values().any(|partition| partition.replicas.contains(&id)) =>
+                if lab
+                    .ledger
+                    .partitions
+                    .values()
+                    .any(|partition| partition.replicas.contains(&id)) =>
             {
-                return Err(coded!("hasReplicas", "broker {id} still has replicas: reassign them first", id));
+                return Err(coded!(
+                    "hasReplicas",
+                    "broker {id} still has replicas: reassign them first",
+                    id
+                ));
             }
             // The storage stays, because the invariants may still count on what it has.
             (Crashed | Stopped, Removed) => {}
@@ -84,7 +103,12 @@ impl Hosts {
         for (id, state) in &mut self.states {
             if *state == Process::Stopping && lab.world.broker(*id).is_none() {
                 *state = Process::Stopped;
-                lab.recorder.add(Node::Broker(*id), None, Vec::new(), What::Process { state: *state });
+                lab.recorder.add(
+                    Node::Broker(*id),
+                    None,
+                    Vec::new(),
+                    What::Process { state: *state },
+                );
             }
         }
     }
@@ -97,7 +121,11 @@ impl Hosts {
         change: impl Fn(&mut Impairment),
     ) {
         for &from in self.states.keys() {
-            for &to in self.states.keys().filter(|to| **to != from && chosen(from, **to)) {
+            for &to in self
+                .states
+                .keys()
+                .filter(|to| **to != from && chosen(from, **to))
+            {
                 let link = self.links.entry((from, to)).or_default();
                 change(link);
                 lab.world.impair(from, to, *link);
@@ -108,6 +136,7 @@ impl Hosts {
 
     fn set(&mut self, lab: &mut Observed, id: BrokerId, state: Process) {
         self.states.insert(id, state);
-        lab.recorder.note(Node::Broker(id), Vec::new(), What::Process { state });
+        lab.recorder
+            .note(Node::Broker(id), Vec::new(), What::Process { state });
     }
 }

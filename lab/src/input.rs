@@ -23,17 +23,27 @@ pub type Read<T> = Result<T, InputError>;
 
 impl InputError {
     pub(crate) fn new(place: impl Into<String>, what: impl fmt::Display) -> Self {
-        Self { place: place.into(), what: what.to_string(), coded: None }
+        Self {
+            place: place.into(),
+            what: what.to_string(),
+            coded: None,
+        }
     }
 
     pub(crate) fn refused(place: impl Into<String>, coded: Coded) -> Self {
-        Self { coded: Some(Box::new(coded.clone())), ..Self::new(place, coded) }
+        Self {
+            coded: Some(Box::new(coded.clone())),
+            ..Self::new(place, coded)
+        }
     }
 
     /// The same mistake, seen from the input that has this one at `outer`.
     pub(crate) fn within(self, outer: &str) -> Self {
         let dot = if self.place.is_empty() { "" } else { "." };
-        Self { place: format!("{outer}{dot}{}", self.place), ..self }
+        Self {
+            place: format!("{outer}{dot}{}", self.place),
+            ..self
+        }
     }
 }
 
@@ -49,7 +59,8 @@ impl std::error::Error for InputError {}
 pub fn parse(text: &str) -> Read<Value> {
     // Some editors on Windows begin a file with a byte order mark.
     let text = text.trim_start_matches('\u{feff}');
-    serde_json::from_str(text).map_err(|error| InputError::new("", format!("this is not JSON: {error}")))
+    serde_json::from_str(text)
+        .map_err(|error| InputError::new("", format!("this is not JSON: {error}")))
 }
 
 pub fn read<T: DeserializeOwned>(json: &Value) -> Read<T> {
@@ -61,10 +72,15 @@ pub fn read<T: DeserializeOwned>(json: &Value) -> Read<T> {
 /// build does not know.
 pub fn read_versioned<T: DeserializeOwned>(json: &Value, newest: u64) -> Read<T> {
     let mut json = json.clone();
-    match json.as_object_mut().and_then(|fields| fields.remove("version")?.as_u64()) {
+    match json
+        .as_object_mut()
+        .and_then(|fields| fields.remove("version")?.as_u64())
+    {
         Some(later) if later > newest => Err(InputError::new(
             "version",
-            format!("a later tabmq made this file, in version {later}; this one reads version {newest}"),
+            format!(
+                "a later tabmq made this file, in version {later}; this one reads version {newest}"
+            ),
         )),
         Some(1..) => read(&json),
         _ => Err(InputError::new("version", format!("must be {newest}"))),
@@ -72,7 +88,11 @@ pub fn read_versioned<T: DeserializeOwned>(json: &Value, newest: u64) -> Read<T>
 }
 
 pub fn require(holds: bool, place: &str, what: impl fmt::Display) -> Read<()> {
-    if holds { Ok(()) } else { Err(InputError::new(place, what)) }
+    if holds {
+        Ok(())
+    } else {
+        Err(InputError::new(place, what))
+    }
 }
 
 /// A whole number from `MIN` to `MAX`, both included.
@@ -86,7 +106,9 @@ impl<const MIN: i32, const MAX: i32> TryFrom<Value> for Whole<MIN, MAX> {
     fn try_from(json: Value) -> Result<Self, String> {
         let number = json.as_i64().and_then(|number| i32::try_from(number).ok());
         let number = number.filter(|number| (MIN..=MAX).contains(number));
-        number.map(Self).ok_or_else(|| format!("must be a whole number from {MIN} to {MAX}, not {json}"))
+        number
+            .map(Self)
+            .ok_or_else(|| format!("must be a whole number from {MIN} to {MAX}, not {json}"))
     }
 }
 

@@ -79,7 +79,10 @@ pub enum Fate {
 impl Entry {
     /// The record's partition, which gives it its colour.
     pub fn lane(&self) -> Option<i32> {
-        self.place.as_ref().map(|place| place.tp.partition.0).or(self.sent_to)
+        self.place
+            .as_ref()
+            .map(|place| place.tp.partition.0)
+            .or(self.sent_to)
     }
 
     pub fn fate(&self, now: i32) -> Fate {
@@ -153,7 +156,9 @@ pub struct Reading {
 
 impl Reading {
     pub fn has_processed(&self, record: RecordId) -> bool {
-        self.uses.get(&record).is_some_and(|uses| uses.processed > 0)
+        self.uses
+            .get(&record)
+            .is_some_and(|uses| uses.processed > 0)
     }
 }
 
@@ -169,7 +174,9 @@ impl Ledger {
     }
 
     pub fn partitions_of<'a>(&'a self, topic: &'a str) -> impl Iterator<Item = &'a TopicPartition> {
-        self.partitions.keys().filter(move |tp| tp.topic.as_str() == topic)
+        self.partitions
+            .keys()
+            .filter(move |tp| tp.topic.as_str() == topic)
     }
 
     /// Takes a frame or a broker's event.
@@ -192,8 +199,10 @@ impl Ledger {
 
     fn apply(&mut self, event: &ClusterEvent) -> Option<()> {
         use ClusterEvent::*;
-        let tp =
-            |topic: &TopicName, partition: &_| TopicPartition { topic: topic.clone(), partition: *partition };
+        let tp = |topic: &TopicName, partition: &_| TopicPartition {
+            topic: topic.clone(),
+            partition: *partition,
+        };
         match event {
             PartitionChanged {
                 topic,
@@ -206,7 +215,14 @@ impl Ledger {
                 ..
             }
             | PartitionRole {
-                topic, partition, leader, leader_epoch, partition_epoch, replicas, isr, ..
+                topic,
+                partition,
+                leader,
+                leader_epoch,
+                partition_epoch,
+                replicas,
+                isr,
+                ..
             } if !is_internal(topic.as_str()) => {
                 let known = self.partitions.entry(tp(topic, partition)).or_default();
                 // A broker that is behind reports older states.
@@ -219,16 +235,32 @@ impl Ledger {
                     }
                 }
             }
-            LogCompacted { topic, partition, .. } => {
-                self.partitions.get_mut(&tp(topic, partition))?.is_compacted = true
-            }
+            LogCompacted {
+                topic, partition, ..
+            } => self.partitions.get_mut(&tp(topic, partition))?.is_compacted = true,
             TopicDeleted { topic } => {
                 self.partitions.retain(|tp, _| tp.topic != *topic);
-                self.groups.values_mut().for_each(|group| group.committed.retain(|tp, _| tp.topic != *topic));
+                self.groups
+                    .values_mut()
+                    .for_each(|group| group.committed.retain(|tp, _| tp.topic != *topic));
             }
-            OffsetsCommitted { group, topic, partition, offset }
-            | SharedRecords { group, topic, partition, start: offset, .. } => {
-                self.groups.get_mut(&Name::of(group))?.committed.insert(tp(topic, partition), *offset);
+            OffsetsCommitted {
+                group,
+                topic,
+                partition,
+                offset,
+            }
+            | SharedRecords {
+                group,
+                topic,
+                partition,
+                start: offset,
+                ..
+            } => {
+                self.groups
+                    .get_mut(&Name::of(group))?
+                    .committed
+                    .insert(tp(topic, partition), *offset);
             }
             _ => {}
         }

@@ -28,7 +28,11 @@ impl TryFrom<BTreeMap<String, String>> for Text {
 
     fn try_from(texts: BTreeMap<String, String>) -> Result<Self, Self::Error> {
         let is_written = texts.values().any(|text| !text.trim().is_empty());
-        if is_written { Ok(Self(texts)) } else { Err("needs a text in at least one language") }
+        if is_written {
+            Ok(Self(texts))
+        } else {
+            Err("needs a text in at least one language")
+        }
     }
 }
 
@@ -172,29 +176,51 @@ impl Lesson {
     /// Reads a lesson's file.
     pub fn read(text: &str) -> Read<Self> {
         let json = parse(text)?;
-        let lesson =
-            Self { version: json["version"].as_u64().unwrap_or(0), ..read_versioned(&json, VERSION)? };
-        let has_layers = lesson.layers.is_some() || lesson.steps.iter().any(|step| step.layers.is_some());
-        require(json["version"] != 1 || !has_layers, "version", "must be 2 in a lesson with `layers`")?;
+        let lesson = Self {
+            version: json["version"].as_u64().unwrap_or(0),
+            ..read_versioned(&json, VERSION)?
+        };
+        let has_layers =
+            lesson.layers.is_some() || lesson.steps.iter().any(|step| step.layers.is_some());
+        require(
+            json["version"] != 1 || !has_layers,
+            "version",
+            "must be 2 in a lesson with `layers`",
+        )?;
         require(
             lesson.version >= 4 || json["comparison"].is_null(),
             "version",
             "must be 4 in a lesson with a `comparison`",
         )?;
         // serde would take a list of values for an object, but the page does not.
-        let are_objects = |list: &Value| list.as_array().into_iter().flatten().all(Value::is_object);
+        let are_objects =
+            |list: &Value| list.as_array().into_iter().flatten().all(Value::is_object);
         for list in ["steps", "answers", "runs", "goals", "comparison"] {
             require(are_objects(&json[list]), list, "must be objects")?;
         }
         for (index, aspect) in lesson.comparison.iter().enumerate() {
             let is_fit = are_objects(&json["comparison"][index]["findings"])
                 && (1..=6).contains(&aspect.findings.len());
-            require(is_fit, &format!("comparison[{index}].findings"), "must be 1 to 6 objects")?;
-            let has_all = aspect.settings.as_ref().is_none_or(|texts| texts.len() == lesson.runs.len());
-            require(has_all, &format!("comparison[{index}].settings"), "needs one text for each run")?;
+            require(
+                is_fit,
+                &format!("comparison[{index}].findings"),
+                "must be 1 to 6 objects",
+            )?;
+            let has_all = aspect
+                .settings
+                .as_ref()
+                .is_none_or(|texts| texts.len() == lesson.runs.len());
+            require(
+                has_all,
+                &format!("comparison[{index}].settings"),
+                "needs one text for each run",
+            )?;
         }
         let explains = lesson.runs.iter().any(|run| run.advice.is_some())
-            || lesson.comparison.iter().any(|aspect| aspect.settings.is_some());
+            || lesson
+                .comparison
+                .iter()
+                .any(|aspect| aspect.settings.is_some());
         require(
             lesson.version >= 5 || !explains,
             "version",
@@ -208,10 +234,18 @@ impl Lesson {
             ("goals", lesson.goals.len(), 0, 5),
             ("comparison", lesson.comparison.len(), 0, 6),
         ] {
-            require((min..=max).contains(&count), place, format!("must be {min} to {max}, not {count}"))?;
+            require(
+                (min..=max).contains(&count),
+                place,
+                format!("must be {min} to {max}, not {count}"),
+            )?;
         }
         let ms: i32 = lesson.steps.iter().map(|step| step.ms.0).sum();
-        require(ms < TIME_MAX, "steps", format!("must take less than {TIME_MAX} ms together"))?;
+        require(
+            ms < TIME_MAX,
+            "steps",
+            format!("must take less than {TIME_MAX} ms together"),
+        )?;
         let below = |place: String, index, count: usize| {
             require(index < count, &place, format!("must be 0 to {}", count - 1))
         };
@@ -233,15 +267,28 @@ impl Lesson {
             .iter()
             .enumerate()
             .map(|(index, answer)| (format!("answers[{index}].check"), &answer.check));
-        let goals =
-            self.goals.iter().enumerate().map(|(index, goal)| (format!("goals[{index}].check"), &goal.check));
+        let goals = self
+            .goals
+            .iter()
+            .enumerate()
+            .map(|(index, goal)| (format!("goals[{index}].check"), &goal.check));
         let checked = answers
             .chain(goals)
-            .chain(self.findings().map(|(place, finding)| (place + ".check", &finding.check)))
+            .chain(
+                self.findings()
+                    .map(|(place, finding)| (place + ".check", &finding.check)),
+            )
             .flat_map(|(place, check)| check.figures().map(move |figure| (place.clone(), figure)));
-        let mut unknown: Vec<_> =
-            checked.chain(named.iter().map(|(place, _, figure)| (place.clone(), figure))).collect();
-        unknown.iter().try_for_each(|(place, figure)| self.allows(figure.feature(), place))?;
+        let mut unknown: Vec<_> = checked
+            .chain(
+                named
+                    .iter()
+                    .map(|(place, _, figure)| (place.clone(), figure)),
+            )
+            .collect();
+        unknown
+            .iter()
+            .try_for_each(|(place, figure)| self.allows(figure.feature(), place))?;
         let mut outcomes = Vec::new();
         for index in 0..self.runs.len() {
             let (run, goals) = self.play_run(index)?;
@@ -254,7 +301,9 @@ impl Lesson {
                 findings: self
                     .comparison
                     .iter()
-                    .map(|aspect| holding(&run, aspect.findings.iter().map(|finding| &finding.check)))
+                    .map(|aspect| {
+                        holding(&run, aspect.findings.iter().map(|finding| &finding.check))
+                    })
                     .collect(),
                 figures: named
                     .iter()
@@ -263,9 +312,16 @@ impl Lesson {
             });
         }
         match unknown.first() {
-            Some((place, Figure { subject: Some(subject), .. })) => {
-                Err(InputError::new(place, format!("no run has a `{subject}` that this figure could count")))
-            }
+            Some((
+                place,
+                Figure {
+                    subject: Some(subject),
+                    ..
+                },
+            )) => Err(InputError::new(
+                place,
+                format!("no run has a `{subject}` that this figure could count"),
+            )),
             _ => Ok(outcomes),
         }
     }
@@ -279,16 +335,30 @@ impl Lesson {
                 [other] => format!("the cluster gives another answer: that of `answers[{other}]`"),
                 _ => "the checks of several answers hold at the end of this run".to_owned(),
             };
-            require(outcome.answers == [run.answer], &format!("runs[{index}].answer"), what)?;
+            require(
+                outcome.answers == [run.answer],
+                &format!("runs[{index}].answer"),
+                what,
+            )?;
             for (row, found) in outcome.findings.iter().enumerate() {
-                let what =
-                    format!("exactly one check must hold at the end of `runs[{index}]`, not {}", found.len());
-                require(found.len() == 1, &format!("comparison[{row}].findings"), what)?;
+                let what = format!(
+                    "exactly one check must hold at the end of `runs[{index}]`, not {}",
+                    found.len()
+                );
+                require(
+                    found.len() == 1,
+                    &format!("comparison[{row}].findings"),
+                    what,
+                )?;
             }
         }
         self.goals.iter().enumerate().try_for_each(|(index, goal)| {
             let is_met = outcomes[goal.run].goals[goal.step].contains(&index);
-            require(is_met, &format!("goals[{index}].check"), "does not hold at the end of its step")
+            require(
+                is_met,
+                &format!("goals[{index}].check"),
+                "does not hold at the end of its step",
+            )
         })
     }
 
@@ -303,16 +373,25 @@ impl Lesson {
 
     /// Each with its place in the file.
     fn findings(&self) -> impl Iterator<Item = (String, &Finding)> {
-        self.comparison.iter().enumerate().flat_map(|(row, aspect)| {
-            let findings = aspect.findings.iter().enumerate();
-            findings.map(move |(index, finding)| (format!("comparison[{row}].findings[{index}]"), finding))
-        })
+        self.comparison
+            .iter()
+            .enumerate()
+            .flat_map(|(row, aspect)| {
+                let findings = aspect.findings.iter().enumerate();
+                findings.map(move |(index, finding)| {
+                    (format!("comparison[{row}].findings[{index}]"), finding)
+                })
+            })
     }
 
     /// Returns the run at its end, and `Outcome::goals`.
     fn play_run(&self, index: usize) -> Read<(Run, Vec<Vec<usize>>)> {
         let commands = self.commands(index)?;
-        let cluster = self.cluster.as_ref().map(|json| self.for_run(json, index)).transpose();
+        let cluster = self
+            .cluster
+            .as_ref()
+            .map(|json| self.for_run(json, index))
+            .transpose();
         let cluster = cluster.map_err(|error| error.within("cluster"))?;
         let timed = commands.iter().map(|(_, timed, _)| timed.clone()).collect();
         let mut run = Run::start(Script::new(self.seed, cluster, timed, 0)?)?;
@@ -338,8 +417,9 @@ impl Lesson {
         for (number, step) in self.steps.iter().enumerate() {
             for (index, json) in step.commands.iter().enumerate() {
                 let place = format!("steps[{number}].commands[{index}]");
-                let found =
-                    self.command(json, run, begin, step.ms.0).map_err(|error| error.within(&place))?;
+                let found = self
+                    .command(json, run, begin, step.ms.0)
+                    .map_err(|error| error.within(&place))?;
                 commands.extend(found.map(|(timed, may_fail)| (place, Rc::new(timed), may_fail)));
             }
             begin += step.ms.0;
@@ -348,11 +428,22 @@ impl Lesson {
     }
 
     /// `None` for a command of other runs.
-    fn command(&self, json: &Value, run: usize, begin: i32, step_ms: i32) -> Read<Option<(Timed, bool)>> {
+    fn command(
+        &self,
+        json: &Value,
+        run: usize,
+        begin: i32,
+        step_ms: i32,
+    ) -> Read<Option<(Timed, bool)>> {
         let mut json = self.for_run(json, run)?;
-        let mut take = |name| json.as_object_mut().and_then(|fields| fields.remove(name)).unwrap_or_default();
+        let mut take = |name| {
+            json.as_object_mut()
+                .and_then(|fields| fields.remove(name))
+                .unwrap_or_default()
+        };
         let only: Option<Vec<usize>> = read(&take("only")).map_err(|error| error.within("only"))?;
-        let may_fail: Option<bool> = read(&take("mayFail")).map_err(|error| error.within("mayFail"))?;
+        let may_fail: Option<bool> =
+            read(&take("mayFail")).map_err(|error| error.within("mayFail"))?;
         require(
             only.iter().flatten().all(|run| *run < self.runs.len()),
             "only",
@@ -360,32 +451,56 @@ impl Lesson {
         )?;
         let timed = Timed::read(&json, begin)?;
         self.allows(timed.command.feature(), "do")?;
-        require(timed.at < begin + step_ms, "at", format!("must be below the step's {step_ms} ms"))?;
-        Ok(only.is_none_or(|only| only.contains(&run)).then_some((timed, may_fail == Some(true))))
+        require(
+            timed.at < begin + step_ms,
+            "at",
+            format!("must be below the step's {step_ms} ms"),
+        )?;
+        Ok(only
+            .is_none_or(|only| only.contains(&run))
+            .then_some((timed, may_fail == Some(true))))
     }
 
     /// Replaces each `{ "byRun": [a, b] }` by the value of one run.
     fn for_run(&self, json: &Value, run: usize) -> Read<Value> {
-        let Value::Object(fields) = json else { return Ok(json.clone()) };
+        let Value::Object(fields) = json else {
+            return Ok(json.clone());
+        };
         if let Some(values) = fields.get("byRun") {
-            let values = values.as_array().filter(|values| values.len() == self.runs.len());
-            return Ok(
-                values.ok_or_else(|| InputError::new("byRun", "needs one value for each run"))?[run].clone()
-            );
+            let values = values
+                .as_array()
+                .filter(|values| values.len() == self.runs.len());
+            return Ok(values
+                .ok_or_else(|| InputError::new("byRun", "needs one value for each run"))?[run]
+                .clone());
         }
         fields
             .iter()
-            .map(|(name, json)| Ok((name, self.for_run(json, run).map_err(|error| error.within(name))?)))
+            .map(|(name, json)| {
+                Ok((
+                    name,
+                    self.for_run(json, run)
+                        .map_err(|error| error.within(name))?,
+                ))
+            })
             .collect()
     }
 
     /// The figures in `figures`, and as `{lost}`, `{#lost}` or `{@lost}` in verdicts and findings: place, name, figure.
     fn named_figures(&self) -> Read<Vec<(String, &str, Figure)>> {
-        let listed =
-            self.figures.iter().enumerate().map(|(index, name)| (format!("figures[{index}]"), name.as_str()));
-        let verdicts =
-            self.runs.iter().enumerate().map(|(index, run)| (format!("runs[{index}].verdict"), &run.verdict));
-        let findings = self.findings().map(|(place, finding)| (place + ".text", &finding.text));
+        let listed = self
+            .figures
+            .iter()
+            .enumerate()
+            .map(|(index, name)| (format!("figures[{index}]"), name.as_str()));
+        let verdicts = self
+            .runs
+            .iter()
+            .enumerate()
+            .map(|(index, run)| (format!("runs[{index}].verdict"), &run.verdict));
+        let findings = self
+            .findings()
+            .map(|(place, finding)| (place + ".text", &finding.text));
         let quoted = verdicts.chain(findings).flat_map(|(place, text)| {
             let names = text
                 .0
@@ -394,14 +509,20 @@ impl Lesson {
                 .filter_map(|rest| rest.split_once('}'));
             names.map(move |(name, _)| (place.clone(), name.trim_start_matches(['@', '#'])))
         });
-        let parsed = listed.chain(quoted).map(|(place, name)| match Figure::parse(name) {
-            Ok(figure) => Ok((place, name, figure)),
-            Err(what) => Err(InputError::new(place, what)),
-        });
+        let parsed = listed
+            .chain(quoted)
+            .map(|(place, name)| match Figure::parse(name) {
+                Ok(figure) => Ok((place, name, figure)),
+                Err(what) => Err(InputError::new(place, what)),
+            });
         parsed.collect()
     }
 }
 
 fn holding<'a>(run: &Run, checks: impl Iterator<Item = &'a Check>) -> Vec<usize> {
-    checks.enumerate().filter(|(_, check)| check.holds(&run.stage)).map(|(index, _)| index).collect()
+    checks
+        .enumerate()
+        .filter(|(_, check)| check.holds(&run.stage))
+        .map(|(index, _)| index)
+        .collect()
 }

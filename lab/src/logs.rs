@@ -21,9 +21,12 @@ use crate::recorder::Recorder;
 
 /// Looks at the replicas of a broker that has had a turn.
 pub fn look_at(world: &World, id: BrokerId, ledger: &mut Ledger, recorder: &mut Recorder) {
-    let (Some(broker), Some(storage)) = (world.broker(id), world.storage(id)) else { return };
+    let (Some(broker), Some(storage)) = (world.broker(id), world.storage(id)) else {
+        return;
+    };
     for (tp, partition) in &mut ledger.partitions {
-        let (Some(status), Some(log)) = (broker.replicas().status(tp), broker.replicas().log(tp)) else {
+        let (Some(status), Some(log)) = (broker.replicas().status(tp), broker.replicas().log(tp))
+        else {
             continue;
         };
         let segments = log.segments().iter().map(|segment| segment.base).collect();
@@ -33,11 +36,24 @@ pub fn look_at(world: &World, id: BrokerId, ledger: &mut Ledger, recorder: &mut 
             end: status.log_end,
             segments,
         };
-        if status.role == "leader" && partition.source.is_none_or(|(_, epoch)| epoch <= status.leader_epoch) {
+        if status.role == "leader"
+            && partition
+                .source
+                .is_none_or(|(_, epoch)| epoch <= status.leader_epoch)
+        {
             let source = Some((log.id(), status.leader_epoch));
             let is_new = std::mem::replace(&mut partition.source, source) != source;
             let records = &mut ledger.records;
-            Leader { id, tp, log, storage, partition, records, recorder }.follow(is_new, now.clone());
+            Leader {
+                id,
+                tp,
+                log,
+                storage,
+                partition,
+                records,
+                recorder,
+            }
+            .follow(is_new, now.clone());
         }
         partition.progress.insert(id, now);
     }
@@ -45,12 +61,18 @@ pub fn look_at(world: &World, id: BrokerId, ledger: &mut Ledger, recorder: &mut 
 
 /// Each batch of a run of batches.
 pub fn each_batch(bytes: &Bytes) -> impl Iterator<Item = (BatchHeader, Bytes)> {
-    batches(bytes).map_while(Result::ok).map(|(header, range)| (header, bytes.slice(range)))
+    batches(bytes)
+        .map_while(Result::ok)
+        .map(|(header, range)| (header, bytes.slice(range)))
 }
 
 /// A record's number in the ledger, if a producer of the Lab has sent it to this partition's topic.
 pub fn known_id(records: &[Entry], tp: &TopicPartition, record: &Record) -> Option<RecordId> {
-    id_of(record).filter(|id| records.get(*id).is_some_and(|entry| entry.topic == tp.topic))
+    id_of(record).filter(|id| {
+        records
+            .get(*id)
+            .is_some_and(|entry| entry.topic == tp.topic)
+    })
 }
 
 struct Leader<'a> {
@@ -66,17 +88,34 @@ struct Leader<'a> {
 impl Leader<'_> {
     fn follow(mut self, is_new: bool, now: Progress) {
         let before = std::mem::replace(&mut self.partition.offsets, now.clone());
-        let agreed = if is_new { self.drop_diverging(&now) } else { before.end };
-        for (header, batch) in each_batch(&read(self.log, self.storage, agreed.max(now.start), now.end)) {
+        let agreed = if is_new {
+            self.drop_diverging(&now)
+        } else {
+            before.end
+        };
+        for (header, batch) in each_batch(&read(
+            self.log,
+            self.storage,
+            agreed.max(now.start),
+            now.end,
+        )) {
             self.append(&header, &batch);
         }
         if std::mem::take(&mut self.partition.is_compacted) || is_new || now.start != before.start {
             self.mark_deleted(&now);
         }
         if now.high_watermark > before.high_watermark {
-            let passed = self.partition.slots.range(before.high_watermark..now.high_watermark);
+            let passed = self
+                .partition
+                .slots
+                .range(before.high_watermark..now.high_watermark);
             let passed = passed.map(|(_, slot)| slot.record).collect();
-            self.note(passed, What::Committed { place: self.place(now.high_watermark) });
+            self.note(
+                passed,
+                What::Committed {
+                    place: self.place(now.high_watermark),
+                },
+            );
         }
     }
 
@@ -86,28 +125,55 @@ impl Leader<'_> {
         let differs = |offset: Offset, slot: &Slot| {
             offset >= now.end || (!slot.is_deleted && self.log.epoch_at(offset) != Some(slot.epoch))
         };
-        if let Some((&first, _)) = slots.range(now.start..).find(|(offset, slot)| differs(**offset, slot)) {
-            let gone: Vec<RecordId> = slots.split_off(&first).into_values().map(|slot| slot.record).collect();
+        if let Some((&first, _)) = slots
+            .range(now.start..)
+            .find(|(offset, slot)| differs(**offset, slot))
+        {
+            let gone: Vec<RecordId> = slots
+                .split_off(&first)
+                .into_values()
+                .map(|slot| slot.record)
+                .collect();
             gone.iter().for_each(|id| self.records[*id].copies -= 1);
-            let lost = gone.iter().map(|id| &self.records[*id]).filter(|entry| entry.copies == 0);
-            let acked = lost.filter(|entry| matches!(entry.told, Told::Acked(_))).count();
-            self.note(gone, What::Lost { place: self.place(first), acked });
+            let lost = gone
+                .iter()
+                .map(|id| &self.records[*id])
+                .filter(|entry| entry.copies == 0);
+            let acked = lost
+                .filter(|entry| matches!(entry.told, Told::Acked(_)))
+                .count();
+            self.note(
+                gone,
+                What::Lost {
+                    place: self.place(first),
+                    acked,
+                },
+            );
         }
-        self.partition.slots.last_key_value().map_or(now.start, |(offset, _)| offset.plus(1))
+        self.partition
+            .slots
+            .last_key_value()
+            .map_or(now.start, |(offset, _)| offset.plus(1))
     }
 
     fn append(&mut self, header: &BatchHeader, batch: &Bytes) {
         let open = header.producer_id.filter(|_| header.is_transactional());
         if header.is_control() {
             let is_aborted = TxnMarker::read(header, batch).is_some_and(|marker| !marker.commit);
-            for slot in self.partition.slots.values_mut().filter(|slot| open.is_some() && slot.open == open) {
+            for slot in self
+                .partition
+                .slots
+                .values_mut()
+                .filter(|slot| open.is_some() && slot.open == open)
+            {
                 (slot.open, slot.is_aborted) = (None, is_aborted);
             }
             return;
         }
         let mut appended = Vec::new();
         for record in decode_records(batch).unwrap_or_default() {
-            let id = known_id(self.records, self.tp, &record).unwrap_or_else(|| self.enter(&record));
+            let id =
+                known_id(self.records, self.tp, &record).unwrap_or_else(|| self.enter(&record));
             self.records[id].copies += 1;
             self.records[id].place = Some(self.place(record.offset));
             let slot = Slot {
@@ -120,21 +186,32 @@ impl Leader<'_> {
             self.partition.slots.insert(record.offset, slot);
             appended.push(id);
         }
-        self.note(appended, What::Appended { place: self.place(header.base_offset) });
+        self.note(
+            appended,
+            What::Appended {
+                place: self.place(header.base_offset),
+            },
+        );
     }
 
     /// Enters a record that no producer of the Lab has sent.
     fn enter(&mut self, record: &Record) -> RecordId {
         let id = self.records.len();
         let source = source_of_dead_letter(record);
-        let original = source
-            .and_then(|source| self.records.iter().rfind(|entry| entry.place.as_ref() == Some(&source)));
+        let original = source.and_then(|source| {
+            self.records
+                .iter()
+                .rfind(|entry| entry.place.as_ref() == Some(&source))
+        });
         let number = original.map_or(record.offset.0 as i32 + 1, |entry| entry.number);
         self.records.push(Entry {
             producer: None,
             number,
             topic: self.tp.topic.clone(),
-            key: record.key.as_ref().map(|key| Name::of(&String::from_utf8_lossy(key))),
+            key: record
+                .key
+                .as_ref()
+                .map(|key| Name::of(&String::from_utf8_lossy(key))),
             content: Content::Plain,
             original: id,
             sent_at: self.recorder.now,
@@ -148,7 +225,8 @@ impl Leader<'_> {
 
     fn mark_deleted(&mut self, now: &Progress) {
         let bytes = read(self.log, self.storage, now.start, now.end);
-        let records = each_batch(&bytes).flat_map(|(_, batch)| decode_records(&batch).unwrap_or_default());
+        let records =
+            each_batch(&bytes).flat_map(|(_, batch)| decode_records(&batch).unwrap_or_default());
         let kept: BTreeSet<Offset> = records.map(|record| record.offset).collect();
         for (offset, slot) in &mut self.partition.slots {
             slot.is_deleted = *offset < now.start || !kept.contains(offset);
@@ -156,7 +234,10 @@ impl Leader<'_> {
     }
 
     fn place(&self, offset: Offset) -> Place {
-        Place { tp: self.tp.clone(), offset }
+        Place {
+            tp: self.tp.clone(),
+            offset,
+        }
     }
 
     fn note(&mut self, records: Vec<RecordId>, what: What) {

@@ -19,7 +19,9 @@ fn main() -> ExitCode {
         eprintln!("Name the file of a run or of a lesson.");
         return ExitCode::from(2);
     };
-    let Err(error) = play(file, calls) else { return ExitCode::SUCCESS };
+    let Err(error) = play(file, calls) else {
+        return ExitCode::SUCCESS;
+    };
     eprintln!("{file}: {error}");
     ExitCode::FAILURE
 }
@@ -47,7 +49,11 @@ fn play(file: &str, calls: &[String]) -> Done {
             json!(outcome.figures)
         );
         let mut script = outcome.script.clone();
-        script["until"] = steps.iter().filter_map(|step| step["ms"].as_u64()).sum::<u64>().into();
+        script["until"] = steps
+            .iter()
+            .filter_map(|step| step["ms"].as_u64())
+            .sum::<u64>()
+            .into();
         replay(&script, calls)?;
     }
     Ok(lesson.confirm(&outcomes)?)
@@ -64,7 +70,10 @@ fn replay(script: &Value, calls: &[String]) -> Done<String> {
     for call in calls {
         println!("{}", run.call(&serde_json::from_str(call)?)?);
     }
-    println!("{events} events, {:.0} events/s, digest {digest}", events as f64 / seconds);
+    println!(
+        "{events} events, {:.0} events/s, digest {digest}",
+        events as f64 / seconds
+    );
     Ok(digest)
 }
 
@@ -72,19 +81,35 @@ fn tell(run: &mut Run) -> Done {
     for fact in each(&run.call(&json!({ "story": { "last": 400 } }))?) {
         let fields = fact.as_object().into_iter().flatten();
         let own = fields.filter(|(name, _)| {
-            !["id", "at", "node", "cause", "records", "numbers", "lane", "kind"].contains(&name.as_str())
+            ![
+                "id", "at", "node", "cause", "records", "numbers", "lane", "kind",
+            ]
+            .contains(&name.as_str())
         });
         let own: String = own.map(|(_, value)| format!(" {}", bare(value))).collect();
-        println!("{:>7} ms  {:<8} {}{own}", bare(&fact["at"]), bare(&fact["node"]), bare(&fact["kind"]));
+        println!(
+            "{:>7} ms  {:<8} {}{own}",
+            bare(&fact["at"]),
+            bare(&fact["node"]),
+            bare(&fact["kind"])
+        );
     }
     let ledger = run.call(&json!({ "ledger": {} }))?;
-    for row in ["producers", "topics", "groups", "publishers", "queues", "workers"]
-        .into_iter()
-        .flat_map(|part| each(&ledger[part]))
+    for row in [
+        "producers",
+        "topics",
+        "groups",
+        "publishers",
+        "queues",
+        "workers",
+    ]
+    .into_iter()
+    .flat_map(|part| each(&ledger[part]))
     {
         let counted = each(&row["figures"]).filter(|figure| figure[1]["value"] != 0);
-        let figures: Vec<String> =
-            counted.map(|figure| format!("{} {}", bare(&figure[0]), figure[1]["value"])).collect();
+        let figures: Vec<String> = counted
+            .map(|figure| format!("{} {}", bare(&figure[0]), figure[1]["value"]))
+            .collect();
         println!("{}: {}", bare(&row["name"]), figures.join(", "));
     }
     Ok(())

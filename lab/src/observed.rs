@@ -29,7 +29,14 @@ impl Observed {
     pub fn new(mut world: World, rng: Rng) -> Self {
         world.take_reports();
         let (recorder, ledger, checker, reported) = Default::default();
-        Self { world, recorder, ledger, rng, checker, reported }
+        Self {
+            world,
+            recorder,
+            ledger,
+            rng,
+            checker,
+            reported,
+        }
     }
 
     /// In ms since the start of the run.
@@ -41,8 +48,12 @@ impl Observed {
     pub fn observe(&mut self) {
         let mut reports = self.world.take_reports().into_iter().peekable();
         // First the input, then what it did to the logs, and then the frames that tell others of it.
-        let is_input =
-            |report: &Tapped| matches!(report, Tapped::Arrived(_) | Tapped::Woke(_) | Tapped::Resumed(_));
+        let is_input = |report: &Tapped| {
+            matches!(
+                report,
+                Tapped::Arrived(_) | Tapped::Woke(_) | Tapped::Resumed(_)
+            )
+        };
         if let Some(input) = reports.next_if(is_input) {
             self.recorder.hear(&self.world, input);
         }
@@ -51,11 +62,21 @@ impl Observed {
             self.check(id);
         }
         for report in reports {
-            if let Tapped::Event(id, ClusterEvent::LogCompacting { topic, partition, .. }) = &report
-                && let Some(topic_id) =
-                    self.world.broker(*id).and_then(|broker| broker.image().topic_id(topic))
+            if let Tapped::Event(
+                id,
+                ClusterEvent::LogCompacting {
+                    topic, partition, ..
+                },
+            ) = &report
+                && let Some(topic_id) = self
+                    .world
+                    .broker(*id)
+                    .and_then(|broker| broker.image().topic_id(topic))
             {
-                self.checker.compacts(LogId { topic_id, partition: *partition });
+                self.checker.compacts(LogId {
+                    topic_id,
+                    partition: *partition,
+                });
             }
             if let Some(fact) = self.recorder.hear(&self.world, report) {
                 self.ledger.hear(&fact);
@@ -68,7 +89,11 @@ impl Observed {
             && self.reported.insert(invariant)
         {
             self.ledger.count("violations", invariant);
-            self.recorder.note(Node::Broker(id), Vec::new(), What::Violation { invariant, what });
+            self.recorder.note(
+                Node::Broker(id),
+                Vec::new(),
+                What::Violation { invariant, what },
+            );
         }
     }
 }

@@ -34,7 +34,11 @@ impl Operator {
     pub fn new(brokers: Vec<BrokerId>) -> Self {
         let name = Name::of(OPERATOR);
         let admin = Admin::new(client_options(&name, brokers), duration(TIMEOUT_MS));
-        Self { line: Line::new(name, admin), calls: BTreeMap::new(), topics: BTreeMap::new() }
+        Self {
+            line: Line::new(name, admin),
+            calls: BTreeMap::new(),
+            topics: BTreeMap::new(),
+        }
     }
 
     pub fn is_idle(&self) -> bool {
@@ -42,13 +46,24 @@ impl Operator {
     }
 
     pub fn call(&mut self, lab: &mut Observed, command: FactId, call: AdminCall) {
-        self.calls.insert(self.line.call(lab, call), (command, None));
+        self.calls
+            .insert(self.line.call(lab, call), (command, None));
     }
 
     /// Partition 0 begins on the first broker, partition 1 on the second: a lesson can say who leads.
-    pub fn creation(&mut self, command: FactId, hosts: &Hosts, spec: &TopicSpec) -> Done<AdminCall> {
-        let brokers = spec.on.as_ref().map_or_else(|| Ok(hosts.ids().collect()), |on| hosts.all_known(on))?;
-        let count = spec.replicas.map_or(brokers.len().clamp(1, 3), |replicas| replicas.0 as usize);
+    pub fn creation(
+        &mut self,
+        command: FactId,
+        hosts: &Hosts,
+        spec: &TopicSpec,
+    ) -> Done<AdminCall> {
+        let brokers = spec
+            .on
+            .as_ref()
+            .map_or_else(|| Ok(hosts.ids().collect()), |on| hosts.all_known(on))?;
+        let count = spec
+            .replicas
+            .map_or(brokers.len().clamp(1, 3), |replicas| replicas.0 as usize);
         if count > brokers.len() {
             return Err(coded!(
                 "tooFewBrokers",
@@ -58,51 +73,78 @@ impl Operator {
             ));
         }
         if self.topics.len() >= TOPICS_MAX {
-            return Err(coded!("topicsMax", "a run has at most {max} topics", max = TOPICS_MAX));
+            return Err(coded!(
+                "topicsMax",
+                "a run has at most {max} topics",
+                max = TOPICS_MAX
+            ));
         }
         self.topics.insert(command, spec.topic.clone());
-        let from =
-            |first: i32| brokers.iter().cycle().skip(first as usize).take(count).map(|id| id.0).collect();
+        let from = |first: i32| {
+            brokers
+                .iter()
+                .cycle()
+                .skip(first as usize)
+                .take(count)
+                .map(|id| id.0)
+                .collect()
+        };
         let topic = NewTopic {
             topic: spec.topic.to_string(),
-            replicas: (0..spec.partitions.0).map(|index| (index, from(index))).collect(),
+            replicas: (0..spec.partitions.0)
+                .map(|index| (index, from(index)))
+                .collect(),
             configs: spec.config.pairs().collect(),
             ..NewTopic::default()
         };
-        Ok(AdminCall::CreateTopics { topics: vec![topic], validate_only: false })
+        Ok(AdminCall::CreateTopics {
+            topics: vec![topic],
+            validate_only: false,
+        })
     }
 
     /// Asks for the offsets at a time of the run. `act` returns them.
-    pub fn look_up(&mut self, lab: &mut Observed, command: FactId, consumer: &Name, topic: &Name, time: i32) {
+    pub fn look_up(
+        &mut self,
+        lab: &mut Observed,
+        command: FactId,
+        consumer: &Name,
+        topic: &Name,
+        time: i32,
+    ) {
         let call = AdminCall::ListOffsets {
             topic: topic.to_string(),
             timestamp: instant(time).as_timestamp(),
             partitions: None,
             read_committed: false,
         };
-        self.calls.insert(self.line.call(lab, call), (command, Some(consumer.clone())));
+        self.calls
+            .insert(self.line.call(lab, call), (command, Some(consumer.clone())));
     }
 
     /// Takes results. Returns the seeks that can be done now: consumer, partition, offset.
     pub fn act(&mut self, lab: &mut Observed) -> Vec<(Name, i32, i64)> {
         let mut seeks = Vec::new();
         while let Some(said) = self.line.next(lab) {
-            let Said::Reply(call, result) = said else { continue };
-            let Some((command, consumer)) = self.calls.remove(&call) else { continue };
-            let reason =
-                match (result, consumer) {
-                    (Ok(AdminReply::Offsets(offsets)), Some(consumer)) => {
-                        seeks.extend(offsets.iter().filter_map(|at| {
-                            Some((consumer.clone(), at.partition, at.offset.parse().ok()?))
-                        }));
-                        continue;
-                    }
-                    (Ok(AdminReply::Done(false)), _) => {
-                        coded!("TOPIC_ALREADY_EXISTS", "the topic exists already")
-                    }
-                    (Ok(_), _) => continue,
-                    (Err(error), _) => error.coded(),
-                };
+            let Said::Reply(call, result) = said else {
+                continue;
+            };
+            let Some((command, consumer)) = self.calls.remove(&call) else {
+                continue;
+            };
+            let reason = match (result, consumer) {
+                (Ok(AdminReply::Offsets(offsets)), Some(consumer)) => {
+                    seeks.extend(offsets.iter().filter_map(|at| {
+                        Some((consumer.clone(), at.partition, at.offset.parse().ok()?))
+                    }));
+                    continue;
+                }
+                (Ok(AdminReply::Done(false)), _) => {
+                    coded!("TOPIC_ALREADY_EXISTS", "the topic exists already")
+                }
+                (Ok(_), _) => continue,
+                (Err(error), _) => error.coded(),
+            };
             self.topics.remove(&command);
             refuse(lab, command, reason);
         }
@@ -111,8 +153,14 @@ impl Operator {
 }
 
 pub fn configuration(resource: i8, name: &Name, config: &Configs) -> AdminCall {
-    let changes = config.pairs().map(|(name, value)| (name, Some(value))).collect();
-    AdminCall::AlterConfigs { resources: vec![(resource, name.to_string(), changes)], validate_only: false }
+    let changes = config
+        .pairs()
+        .map(|(name, value)| (name, Some(value)))
+        .collect();
+    AdminCall::AlterConfigs {
+        resources: vec![(resource, name.to_string(), changes)],
+        validate_only: false,
+    }
 }
 
 pub fn refuse(lab: &mut Observed, command: FactId, coded: Coded) {
@@ -121,6 +169,9 @@ pub fn refuse(lab: &mut Observed, command: FactId, coded: Coded) {
         Node::Client(Name::of(OPERATOR)),
         Some(command),
         Vec::new(),
-        What::Refused { reason: coded.to_string(), coded },
+        What::Refused {
+            reason: coded.to_string(),
+            coded,
+        },
     );
 }

@@ -71,8 +71,21 @@ impl Recorder {
         self.add(node, cause, records, what)
     }
 
-    pub fn add(&mut self, node: Node, cause: Option<FactId>, records: Vec<RecordId>, what: What) -> Rc<Fact> {
-        let fact = Rc::new(Fact { id: self.count, at: self.now, node, cause, records, what });
+    pub fn add(
+        &mut self,
+        node: Node,
+        cause: Option<FactId>,
+        records: Vec<RecordId>,
+        what: What,
+    ) -> Rc<Fact> {
+        let fact = Rc::new(Fact {
+            id: self.count,
+            at: self.now,
+            node,
+            cause,
+            records,
+            what,
+        });
         self.count += 1;
         self.fresh.push(fact.clone());
         fact
@@ -85,13 +98,25 @@ impl Recorder {
     /// Takes a report. Returns the frame or the event, if the report is one.
     pub fn hear(&mut self, world: &World, report: Tapped) -> Option<Rc<Fact>> {
         match report {
-            Tapped::Sent { wire, is_request, bytes, arrives } => {
+            Tapped::Sent {
+                wire,
+                is_request,
+                bytes,
+                arrives,
+            } => {
                 // The frame may be a part of a much larger buffer.
-                let (bytes, at) = (Bytes::copy_from_slice(&bytes), arrives.map(|(_, at)| run_time(at)));
+                let (bytes, at) = (
+                    Bytes::copy_from_slice(&bytes),
+                    arrives.map(|(_, at)| run_time(at)),
+                );
                 self.bytes += bytes.len();
-                let fact =
-                    if is_request { self.request(wire, bytes, at)? } else { self.response(wire, bytes, at)? };
-                self.frames.extend(arrives.map(|(ticket, _)| (ticket, fact.clone())));
+                let fact = if is_request {
+                    self.request(wire, bytes, at)?
+                } else {
+                    self.response(wire, bytes, at)?
+                };
+                self.frames
+                    .extend(arrives.map(|(ticket, _)| (ticket, fact.clone())));
                 return Some(fact);
             }
             Tapped::Event(broker, event) => {
@@ -106,13 +131,25 @@ impl Recorder {
             }
             Tapped::Submitted(ticket, broker, op) => {
                 let cause = self.cause();
-                self.operations.insert(ticket, Operation { broker, op, since: self.now, cause });
+                self.operations.insert(
+                    ticket,
+                    Operation {
+                        broker,
+                        op,
+                        since: self.now,
+                        cause,
+                    },
+                );
             }
             Tapped::Arrived(ticket) => {
                 self.arrived = self.frames.remove(&ticket);
-                let stored = self.operations.remove(&ticket).map(|done| self.stored(world, done));
-                self.cause =
-                    stored.or(self.arrived.clone()).map_or(Cause::Unknown, |fact| Cause::Fact(fact.id));
+                let stored = self
+                    .operations
+                    .remove(&ticket)
+                    .map(|done| self.stored(world, done));
+                self.cause = stored
+                    .or(self.arrived.clone())
+                    .map_or(Cause::Unknown, |fact| Cause::Fact(fact.id));
             }
             Tapped::Dropped(ticket) => {
                 self.operations.remove(&ticket);
@@ -128,7 +165,13 @@ impl Recorder {
     pub fn dropped(&mut self, sent: &Fact) {
         if let Some(frame) = sent.frame() {
             self.cause = Cause::Fact(
-                self.add(frame.to.clone(), Some(sent.id), sent.records.clone(), What::Dropped).id,
+                self.add(
+                    frame.to.clone(),
+                    Some(sent.id),
+                    sent.records.clone(),
+                    What::Dropped,
+                )
+                .id,
             );
         }
     }
@@ -137,26 +180,45 @@ impl Recorder {
         if let Cause::Timer(node) = self.cause.clone() {
             self.cause = Cause::Fact(self.add(node, None, Vec::new(), What::Timer).id);
         }
-        if let Cause::Fact(id) = self.cause { Some(id) } else { None }
+        if let Cause::Fact(id) = self.cause {
+            Some(id)
+        } else {
+            None
+        }
     }
 
     fn request(&mut self, wire: Wire, bytes: Bytes, arrives: Option<i32>) -> Option<Rc<Fact>> {
         let request = decode_request(frames::body(&bytes)).ok()?;
         let (from, to) = match wire {
-            Wire::Client(conn, to) => {
-                (Node::Client(self.owners.entry(conn).or_insert(self.client.clone()?).clone()), to)
-            }
+            Wire::Client(conn, to) => (
+                Node::Client(
+                    self.owners
+                        .entry(conn)
+                        .or_insert(self.client.clone()?)
+                        .clone(),
+                ),
+                to,
+            ),
             Wire::Peer(from, to, _) => (Node::Broker(from), to),
         };
         let (api, version) = (request.key, request.version);
         // A follower's next fetch tells the leader that the records of the last one are stored.
         let last = self.wires.entry(wire).or_default().last_response.take();
-        let (records, about) = match last.filter(|_| api == ApiKey::Fetch && matches!(wire, Wire::Peer(..))) {
-            Some(last) => (last.records.clone(), last.frame()?.about),
-            None => (frames::produced(&request.body), frames::about(api)),
+        let (records, about) =
+            match last.filter(|_| api == ApiKey::Fetch && matches!(wire, Wire::Peer(..))) {
+                Some(last) => (last.records.clone(), last.frame()?.about),
+                None => (frames::produced(&request.body), frames::about(api)),
+            };
+        let frame = Frame {
+            to: Node::Broker(to),
+            api,
+            version,
+            answers: None,
+            arrives,
+            about,
+            error: None,
+            bytes,
         };
-        let frame =
-            Frame { to: Node::Broker(to), api, version, answers: None, arrives, about, error: None, bytes };
         let fact = self.note(from, records, What::Frame(frame));
         let unanswered = &mut self.wires.entry(wire).or_default().unanswered;
         unanswered.push((request.correlation_id, fact.clone()));
@@ -167,8 +229,17 @@ impl Recorder {
     fn response(&mut self, wire: Wire, bytes: Bytes, arrives: Option<i32>) -> Option<Rc<Fact>> {
         let correlation_id = i32::from_be_bytes(*frames::body(&bytes).first_chunk()?);
         let unanswered = &mut self.wires.get_mut(&wire)?.unanswered;
-        let (_, request) = unanswered.remove(unanswered.iter().rposition(|(id, _)| *id == correlation_id)?);
-        let Frame { to: from, api, version, .. } = request.frame()?;
+        let (_, request) = unanswered.remove(
+            unanswered
+                .iter()
+                .rposition(|(id, _)| *id == correlation_id)?,
+        );
+        let Frame {
+            to: from,
+            api,
+            version,
+            ..
+        } = request.frame()?;
         let (api, version) = (*api, *version);
         let (_, response) = decode_response(api, version, frames::body(&bytes)).ok()?;
         let (fetched, error) = (frames::fetched(&response), frames::error_in(&response));
@@ -185,27 +256,58 @@ impl Recorder {
             _ => frames::about(api),
         };
         let (to, answers) = (request.node.clone(), Some(request.id));
-        let frame = Frame { to, api, version, answers, arrives, about, error, bytes };
+        let frame = Frame {
+            to,
+            api,
+            version,
+            answers,
+            arrives,
+            about,
+            error,
+            bytes,
+        };
         let fact = self.note(from.clone(), records, What::Frame(frame));
         self.wires.get_mut(&wire)?.last_response = arrives.map(|_| fact.clone());
         Some(fact)
     }
 
-    fn stored(&mut self, world: &World, Operation { broker, op, since, cause }: Operation) -> Rc<Fact> {
+    fn stored(
+        &mut self,
+        world: &World,
+        Operation {
+            broker,
+            op,
+            since,
+            cause,
+        }: Operation,
+    ) -> Rc<Fact> {
         let partition = op.log().and_then(|log| {
             let topic = world.broker(broker)?.image().topic(log.topic_id)?;
-            Some(TopicPartition { topic: topic.name.clone(), partition: log.partition })
+            Some(TopicPartition {
+                topic: topic.name.clone(),
+                partition: log.partition,
+            })
         });
         let (op, records) = match &op {
-            IoOp::Append { chunks, .. } => {
-                ("append", frames::ids_in(chunks.iter().map(|chunk| &chunk.bytes)))
-            }
+            IoOp::Append { chunks, .. } => (
+                "append",
+                frames::ids_in(chunks.iter().map(|chunk| &chunk.bytes)),
+            ),
             IoOp::Read { .. } => ("read", Vec::new()),
             IoOp::Truncate { .. } => ("truncate", Vec::new()),
             IoOp::Rewrite { .. } => ("rewrite", Vec::new()),
             IoOp::DeleteBefore { .. } | IoOp::DeleteLog { .. } => ("delete", Vec::new()),
             IoOp::WriteMeta { .. } => ("state", Vec::new()),
         };
-        self.add(Node::Broker(broker), cause, records, What::Stored { op, since, partition })
+        self.add(
+            Node::Broker(broker),
+            cause,
+            records,
+            What::Stored {
+                op,
+                since,
+                partition,
+            },
+        )
     }
 }

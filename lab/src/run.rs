@@ -110,14 +110,23 @@ impl Run {
     /// refused at once is not added.
     pub(crate) fn add(&mut self, command: &Value) -> Read<()> {
         let has_room = self.stage.limit().is_none() && self.script.commands.len() < COMMANDS_MAX;
-        require(has_room, "", "the run has reached its limit: go back in time, or start a new run")?;
+        require(
+            has_room,
+            "",
+            "the run has reached its limit: go back in time, or start a new run",
+        )?;
         let (begin, seen) = (self.now(), self.facts().len());
         let timed = Rc::new(Timed::read(command, begin + 1)?);
-        let index = self.script.commands.partition_point(|other| other.at <= timed.at);
+        let index = self
+            .script
+            .commands
+            .partition_point(|other| other.at <= timed.at);
         self.script.commands.insert(index, timed.clone());
         self.forget_from(begin + 1);
         self.tick();
-        let Some(reason) = self.refusal(seen, &timed) else { return Ok(()) };
+        let Some(reason) = self.refusal(seen, &timed) else {
+            return Ok(());
+        };
         self.remove(index)?;
         self.seek(begin);
         Err(InputError::refused("", reason))
@@ -125,7 +134,11 @@ impl Run {
 
     /// Takes a command out, and plays again up to the time on the clock.
     pub(crate) fn remove(&mut self, index: usize) -> Read<()> {
-        require(index < self.script.commands.len(), "index", "there is no such command")?;
+        require(
+            index < self.script.commands.len(),
+            "index",
+            "there is no such command",
+        )?;
         let (now, removed) = (self.now(), self.script.commands.remove(index));
         self.forget_from(removed.at.min(now + 1));
         self.seek(now);
@@ -134,11 +147,15 @@ impl Run {
 
     /// Why a command was refused, according to the facts from `first` on.
     pub(crate) fn refusal(&self, first: usize, timed: &Rc<Timed>) -> Option<Coded> {
-        self.facts()[first..].iter().find_map(|fact| match (&fact.what, &self.journal[fact.cause?].what) {
-            (What::Refused { coded, .. }, What::Command { command }) if Rc::ptr_eq(command, timed) => {
-                Some(coded.clone())
+        self.facts()[first..].iter().find_map(|fact| {
+            match (&fact.what, &self.journal[fact.cause?].what) {
+                (What::Refused { coded, .. }, What::Command { command })
+                    if Rc::ptr_eq(command, timed) =>
+                {
+                    Some(coded.clone())
+                }
+                _ => None,
             }
-            _ => None,
         })
     }
 
@@ -159,7 +176,8 @@ impl Run {
         }
         let (now, commands) = (self.now() + 1, &self.script.commands);
         let due = &commands[commands.partition_point(|timed| timed.at < now)..];
-        self.stage.tick(&due[..due.partition_point(|timed| timed.at == now)]);
+        self.stage
+            .tick(&due[..due.partition_point(|timed| timed.at == now)]);
         let fresh = std::mem::take(&mut self.stage.lab.recorder.fresh);
         let arrived = std::mem::take(&mut self.stage.guests.arrived);
         if now > self.horizon {
@@ -177,7 +195,8 @@ impl Run {
         }
         if self.copies.len() > COPIES_MAX {
             self.copy_every_ms *= 2;
-            self.copies.retain(|copy| copy.now() < 0 || copy.now() % self.copy_every_ms == 0);
+            self.copies
+                .retain(|copy| copy.now() < 0 || copy.now() % self.copy_every_ms == 0);
         }
     }
 }

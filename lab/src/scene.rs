@@ -39,10 +39,24 @@ pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
             "delayMs": link.delay.as_millis() as u64, "lossPercent": link.loss_permille % CUT_PERMILLE / 10,
         })
     });
-    let partitions =
-        stage.lab.ledger.partitions.iter().map(|(tp, known)| partition(stage, tp, known, cells, back));
-    let lag = |group: &Name| Figure::new(Measure::Lag, Kind::Group, group).of(stage).value;
-    let lags: BTreeMap<_, _> = stage.lab.ledger.groups.keys().map(|group| (group, lag(group))).collect();
+    let partitions = stage
+        .lab
+        .ledger
+        .partitions
+        .iter()
+        .map(|(tp, known)| partition(stage, tp, known, cells, back));
+    let lag = |group: &Name| {
+        Figure::new(Measure::Lag, Kind::Group, group)
+            .of(stage)
+            .value
+    };
+    let lags: BTreeMap<_, _> = stage
+        .lab
+        .ledger
+        .groups
+        .keys()
+        .map(|group| (group, lag(group)))
+        .collect();
     let mut scene = json!({
         "lags": lags,
         "brokers": Value::from_iter(brokers),
@@ -63,31 +77,71 @@ pub fn ledger(stage: &Stage) -> Value {
         let of = |measure: &Measure| json!([measure, Figure::new(*measure, kind, name).of(stage)]);
         json!({ "name": name, "figures": Value::from_iter(measures.iter().map(of)) })
     };
-    let written = [Sent, Acked, Waiting, Failed, InLog, Duplicates, Aborted, Deleted, Missing, Lost];
-    let read = [Delivered, DeliveredAgain, Processed, ProcessedAgain, Skipped, Lag];
-    let writes =
-        |actor: &&Actor| !matches!(&actor.spec, Spec::Consumer(spec) if spec.written().next().is_none());
+    let written = [
+        Sent, Acked, Waiting, Failed, InLog, Duplicates, Aborted, Deleted, Missing, Lost,
+    ];
+    let read = [
+        Delivered,
+        DeliveredAgain,
+        Processed,
+        ProcessedAgain,
+        Skipped,
+        Lag,
+    ];
+    let writes = |actor: &&Actor| !matches!(&actor.spec, Spec::Consumer(spec) if spec.written().next().is_none());
     let groups = stage.lab.ledger.groups.iter().map(|(name, group)| {
-        let last = group.order.iter().rev().take(ORDER_MAX).rev().map(|id| &stage.lab.ledger.records[*id]);
+        let last = group
+            .order
+            .iter()
+            .rev()
+            .take(ORDER_MAX)
+            .rev()
+            .map(|id| &stage.lab.ledger.records[*id]);
         let mut row = row(Kind::Group, name, &read);
         row["order"] = last
             .map(|entry| json!({ "number": entry.number, "key": entry.key, "lane": entry.lane() }))
             .collect();
         row
     });
-    let topics = stage.lab.ledger.partitions.keys().filter(|tp| tp.partition.0 == 0);
+    let topics = stage
+        .lab
+        .ledger
+        .partitions
+        .keys()
+        .filter(|tp| tp.partition.0 == 0);
     let mut ledger = json!({
         "producers": Value::from_iter(stage.actors.iter().filter(writes).map(|actor| row(Kind::Client, &actor.name, &written))),
         "topics": Value::from_iter(topics.map(|tp| row(Kind::Topic, tp.topic.as_str(), &written))),
         "groups": Value::from_iter(groups),
     });
     let of_queues: [(&str, &[Measure]); 3] = [
-        ("publishers", &[Published, Republished, Confirmed, Unconfirmed, Unrouted, Vanished]),
-        ("queues", &[Queued, Ready, Unacked, Finished, DeadLettered, Discarded]),
+        (
+            "publishers",
+            &[
+                Published,
+                Republished,
+                Confirmed,
+                Unconfirmed,
+                Unrouted,
+                Vanished,
+            ],
+        ),
+        (
+            "queues",
+            &[Queued, Ready, Unacked, Finished, DeadLettered, Discarded],
+        ),
         ("workers", &[Finished, FinishedAgain, Redelivered, Rejected]),
     ];
-    for (names, (part, measures)) in stage.queues.iter().flat_map(|queues| queues.subjects()).zip(of_queues) {
-        ledger[part] = names.into_iter().map(|name| row(Kind::Client, name, measures)).collect();
+    for (names, (part, measures)) in stage
+        .queues
+        .iter()
+        .flat_map(|queues| queues.subjects())
+        .zip(of_queues)
+    {
+        ledger[part] = names
+            .into_iter()
+            .map(|name| row(Kind::Client, name, measures))
+            .collect();
     }
     ledger
 }
@@ -95,8 +149,10 @@ pub fn ledger(stage: &Stage) -> Value {
 /// What is at each offset of each partition, and how often each group has processed it.
 pub fn logs(stage: &Stage) -> Value {
     let ledger = &stage.lab.ledger;
-    let slots =
-        ledger.partitions.iter().flat_map(|(tp, known)| known.slots.iter().map(move |slot| (tp, slot)));
+    let slots = ledger
+        .partitions
+        .iter()
+        .flat_map(|(tp, known)| known.slots.iter().map(move |slot| (tp, slot)));
     Value::from_iter(slots.filter(|(_, (_, slot))| !slot.is_deleted).map(|(tp, (offset, slot))| {
         let entry = &ledger.records[slot.record];
         let uses = ledger.groups.values().filter_map(|group| group.uses.get(&slot.record));
@@ -109,7 +165,9 @@ pub fn logs(stage: &Stage) -> Value {
 
 /// A record's entry in the ledger; null if it was not sent yet.
 pub fn record(stage: &Stage, id: RecordId) -> Value {
-    let Some(entry) = stage.lab.ledger.records.get(id) else { return Value::Null };
+    let Some(entry) = stage.lab.ledger.records.get(id) else {
+        return Value::Null;
+    };
     json!({
         "id": id, "producer": entry.producer, "number": entry.number, "key": entry.key, "content": entry.content,
         "hash": entry.key.as_ref().map(|key| murmur2(key.as_bytes()) & i32::MAX),
@@ -123,17 +181,30 @@ fn client(stage: &Stage, actor: &Actor) -> Value {
     client["topic"] = json!(actor.topic);
     client["outputs"] = json!(actor.service().outputs);
     client["group"] = json!(actor.group());
-    client["working"] = json!(actor.status.working.map(|id| stage.lab.ledger.records[id].number));
+    client["working"] = json!(
+        actor
+            .status
+            .working
+            .map(|id| stage.lab.ledger.records[id].number)
+    );
     client["hindrance"] = json!(actor.hindrance(&stage.lab));
     if let Spec::Producer(spec) = &actor.spec {
         client["acks"] = spec.acks.0.into();
-        let own =
-            stage.lab.ledger.records.iter().filter(|entry| entry.producer.as_ref() == Some(&actor.name));
+        let own = stage
+            .lab
+            .ledger
+            .records
+            .iter()
+            .filter(|entry| entry.producer.as_ref() == Some(&actor.name));
         let mut fates = BTreeMap::<Fate, u32>::new();
         own.for_each(|entry| *fates.entry(entry.fate(stage.now())).or_default() += 1);
         client["fates"] = json!(fates);
     } else {
-        let received = actor.status.received.iter().zip((1..=actor.status.done).rev());
+        let received = actor
+            .status
+            .received
+            .iter()
+            .zip((1..=actor.status.done).rev());
         let received = received.map(|(&(record, is_again), id)| {
             let entry = &stage.lab.ledger.records[record];
             json!({
@@ -146,9 +217,20 @@ fn client(stage: &Stage, actor: &Actor) -> Value {
     client
 }
 
-fn partition(stage: &Stage, tp: &TopicPartition, known: &Partition, cells: i64, back: i64) -> Value {
+fn partition(
+    stage: &Stage,
+    tp: &TopicPartition,
+    known: &Partition,
+    cells: i64,
+    back: i64,
+) -> Value {
     let progress = |id: &BrokerId| known.progress.get(id).cloned().unwrap_or_default();
-    let end = known.replicas.iter().map(|id| progress(id).end.0).max().unwrap_or(0);
+    let end = known
+        .replicas
+        .iter()
+        .map(|id| progress(id).end.0)
+        .max()
+        .unwrap_or(0);
     // The window moves in jumps, so that the eye can follow a record.
     let jump = (cells / 4).max(1);
     let first = Offset((end - back - cells + jump - 1).max(0) / jump * jump);
@@ -160,8 +242,9 @@ fn partition(stage: &Stage, tp: &TopicPartition, known: &Partition, cells: i64, 
         })
     });
     let groups = stage.lab.ledger.groups.iter();
-    let committed: BTreeMap<_, _> =
-        groups.filter_map(|(name, group)| Some((name, group.committed.get(tp)?))).collect();
+    let committed: BTreeMap<_, _> = groups
+        .filter_map(|(name, group)| Some((name, group.committed.get(tp)?)))
+        .collect();
     json!({
         "topic": tp.topic, "partition": tp.partition, "leader": known.leader, "leaderEpoch": known.leader_epoch,
         "isr": known.isr, "elr": known.elr, "highWatermark": known.offsets.high_watermark, "first": first,
@@ -183,13 +266,19 @@ fn lost(stage: &Stage, tp: &TopicPartition, known: &Partition) -> Vec<Value> {
     let mut gone: Vec<_> = vanished.chain(unread).collect();
     gone.sort_unstable();
     let last = &gone[gone.len().saturating_sub(LOST_MAX)..];
-    last.iter().map(|&(id, offset, mark)| cell(stage, id, offset, "lost", mark)).collect()
+    last.iter()
+        .map(|&(id, offset, mark)| cell(stage, id, offset, "lost", mark))
+        .collect()
 }
 
 /// What a group has done wrong with a record.
 fn mark(stage: &Stage, tp: &TopicPartition, offset: Offset, slot: &Slot) -> Option<&'static str> {
     let ledger = &stage.lab.ledger;
-    if ledger.groups.keys().any(|group| is_skipped(stage, group, tp, offset, slot)) {
+    if ledger
+        .groups
+        .keys()
+        .any(|group| is_skipped(stage, group, tp, offset, slot))
+    {
         return Some("skipped");
     }
     let original = ledger.records[slot.record].original;
@@ -197,7 +286,13 @@ fn mark(stage: &Stage, tp: &TopicPartition, offset: Offset, slot: &Slot) -> Opti
     ledger.groups.values().any(repeats).then_some("twice")
 }
 
-fn cell(stage: &Stage, id: RecordId, offset: Option<Offset>, state: &str, mark: Option<&str>) -> Value {
+fn cell(
+    stage: &Stage,
+    id: RecordId,
+    offset: Option<Offset>,
+    state: &str,
+    mark: Option<&str>,
+) -> Value {
     let entry = &stage.lab.ledger.records[id];
     json!({
         "offset": offset, "state": state, "record": id, "number": entry.number, "key": entry.key,
@@ -217,8 +312,10 @@ fn stored(
         return Vec::new();
     };
     let (records, mut cells) = (&stage.lab.ledger.records, Vec::new());
-    for (header, batch) in
-        storage.read(log, shown.start, usize::MAX).iter().flat_map(|chunk| each_batch(&chunk.bytes))
+    for (header, batch) in storage
+        .read(log, shown.start, usize::MAX)
+        .iter()
+        .flat_map(|chunk| each_batch(&chunk.bytes))
     {
         if header.last_offset() < shown.start || header.base_offset >= shown.end {
             continue;
@@ -227,12 +324,18 @@ fn stored(
             cells.push(json!({ "offset": header.base_offset, "state": if marker.commit { "commit" } else { "abort" } }));
             continue;
         }
-        for record in
-            decode_records(&batch).unwrap_or_default().iter().filter(|record| shown.contains(&record.offset))
+        for record in decode_records(&batch)
+            .unwrap_or_default()
+            .iter()
+            .filter(|record| shown.contains(&record.offset))
         {
-            let slot =
-                known.slots.get(&record.offset).filter(|slot| slot.epoch == header.partition_leader_epoch);
-            let Some(id) = known_id(records, tp, record).or(slot.map(|slot| slot.record)) else { continue };
+            let slot = known
+                .slots
+                .get(&record.offset)
+                .filter(|slot| slot.epoch == header.partition_leader_epoch);
+            let Some(id) = known_id(records, tp, record).or(slot.map(|slot| slot.record)) else {
+                continue;
+            };
             let entry = &records[id];
             let state = match slot {
                 None if matches!(entry.fate(stage.now()), Fate::Lost | Fate::Missing) => "lost",

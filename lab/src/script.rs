@@ -69,20 +69,46 @@ impl Script {
     pub fn read(json: &Value) -> Read<Self> {
         let file: File = read_versioned(json, VERSION)?;
         let commands = file.commands.iter().enumerate().map(|(index, json)| {
-            Timed::read(json, 0).map(Rc::new).map_err(|error| error.within(&format!("commands[{index}]")))
+            Timed::read(json, 0)
+                .map(Rc::new)
+                .map_err(|error| error.within(&format!("commands[{index}]")))
         });
-        let script = Self::new(file.seed, file.cluster, commands.collect::<Read<_>>()?, file.until.0)?;
+        let script = Self::new(
+            file.seed,
+            file.cluster,
+            commands.collect::<Read<_>>()?,
+            file.until.0,
+        )?;
         let (version, name) = (script.feature().script_version(), script.feature().name());
         let is_allowed = json["version"].as_u64() >= Some(version);
-        require(is_allowed, "version", format!("must be {version} in a script with commands about {name}"))?;
+        require(
+            is_allowed,
+            "version",
+            format!("must be {version} in a script with commands about {name}"),
+        )?;
         Ok(script)
     }
 
-    pub fn new(seed: u32, cluster: Option<Value>, mut commands: Vec<Rc<Timed>>, until: i32) -> Read<Self> {
-        require(commands.len() <= COMMANDS_MAX, "commands", format!("must be at most {COMMANDS_MAX}"))?;
-        let cluster = Cluster::read(cluster.unwrap_or(json!({}))).map_err(|error| error.within("cluster"))?;
+    pub fn new(
+        seed: u32,
+        cluster: Option<Value>,
+        mut commands: Vec<Rc<Timed>>,
+        until: i32,
+    ) -> Read<Self> {
+        require(
+            commands.len() <= COMMANDS_MAX,
+            "commands",
+            format!("must be at most {COMMANDS_MAX}"),
+        )?;
+        let cluster =
+            Cluster::read(cluster.unwrap_or(json!({}))).map_err(|error| error.within("cluster"))?;
         commands.sort_by_key(|timed| timed.at);
-        Ok(Self { seed, cluster: Rc::new(cluster), commands, until })
+        Ok(Self {
+            seed,
+            cluster: Rc::new(cluster),
+            commands,
+            until,
+        })
     }
 
     pub fn json(&self) -> Value {
@@ -92,7 +118,11 @@ impl Script {
     }
 
     fn feature(&self) -> Feature {
-        self.commands.iter().map(|timed| timed.command.feature()).max().unwrap_or(Feature::Kafka)
+        self.commands
+            .iter()
+            .map(|timed| timed.command.feature())
+            .max()
+            .unwrap_or(Feature::Kafka)
     }
 }
 
@@ -111,9 +141,14 @@ pub struct Cluster {
 
 impl Cluster {
     fn read(json: Value) -> Read<Self> {
-        let cluster = Self { json: json.clone(), ..read(&json)? };
+        let cluster = Self {
+            json: json.clone(),
+            ..read(&json)?
+        };
         let voters = cluster.voters();
-        let exist = voters.last().is_some_and(|last| last.0 <= cluster.brokers.0);
+        let exist = voters
+            .last()
+            .is_some_and(|last| last.0 <= cluster.brokers.0);
         require(
             exist && voters.is_sorted_by(|a, b| a < b),
             "voters",
@@ -137,13 +172,24 @@ impl Cluster {
         let mut config = BrokerConfig::new(Profile::Lab, id, self.voters());
         config.cluster_id = "lab".to_owned();
         let replicas = self.brokers.0.min(3).to_string();
-        let defaults = CONFIGS.into_iter().chain(REPLICATION_FACTORS.map(|name| (name, replicas.as_str())));
+        let defaults = CONFIGS
+            .into_iter()
+            .chain(REPLICATION_FACTORS.map(|name| (name, replicas.as_str())));
         let defaults = defaults.map(|(name, value)| (name.to_owned(), value.to_owned()));
         for (name, value) in defaults.chain(self.config.pairs()) {
             let is_large = name.ends_with("num.partitions")
-                && value.trim().parse().is_ok_and(|count: i32| count > PARTITIONS_MAX);
-            require(!is_large, "config", format!("{name} must be at most {PARTITIONS_MAX}"))?;
-            config.set(&name, &value).map_err(|error| InputError::new("config", error))?;
+                && value
+                    .trim()
+                    .parse()
+                    .is_ok_and(|count: i32| count > PARTITIONS_MAX);
+            require(
+                !is_large,
+                "config",
+                format!("{name} must be at most {PARTITIONS_MAX}"),
+            )?;
+            config
+                .set(&name, &value)
+                .map_err(|error| InputError::new("config", error))?;
         }
         Ok(config)
     }

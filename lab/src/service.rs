@@ -44,7 +44,13 @@ impl Service {
             _ => 0,
         };
         let mut fields = Self::fields();
-        fields.drain(fields.len() - count..).map(|field| Field { is_of_service: true, ..field }).collect()
+        fields
+            .drain(fields.len() - count..)
+            .map(|field| Field {
+                is_of_service: true,
+                ..field
+            })
+            .collect()
     }
 
     /// Takes its fields out of those of a command.
@@ -55,17 +61,31 @@ impl Service {
             "worker" => &[Kind::Queue, Kind::Exchange],
             _ => &[],
         };
-        let own: Map<_, _> =
-            Self::fields_of(command).iter().filter_map(|field| fields.remove_entry(&field.name)).collect();
+        let own: Map<_, _> = Self::fields_of(command)
+            .iter()
+            .filter_map(|field| fields.remove_entry(&field.name))
+            .collect();
         let name = Name::of(fields.get("client").and_then(Value::as_str).unwrap_or(""));
-        let service =
-            Self { name, is_given: !own.is_empty(), ..read(&with_defaults(own, Self::fields()).into())? };
-        require(service.outputs.len() <= OUTPUTS_MAX, "outputs", format!("must be at most {OUTPUTS_MAX}"))?;
-        for (place, targets) in
-            [("outputs", &service.outputs[..]), ("deadLetters", service.dead_letters.as_slice())]
-        {
+        let service = Self {
+            name,
+            is_given: !own.is_empty(),
+            ..read(&with_defaults(own, Self::fields()).into())?
+        };
+        require(
+            service.outputs.len() <= OUTPUTS_MAX,
+            "outputs",
+            format!("must be at most {OUTPUTS_MAX}"),
+        )?;
+        for (place, targets) in [
+            ("outputs", &service.outputs[..]),
+            ("deadLetters", service.dead_letters.as_slice()),
+        ] {
             let fits = targets.iter().all(|target| kinds.contains(&target.kind));
-            require(fits, place, format!("a {command} can't send to this kind of destination"))?;
+            require(
+                fits,
+                place,
+                format!("a {command} can't send to this kind of destination"),
+            )?;
         }
         Ok(service)
     }
@@ -91,7 +111,10 @@ impl Service {
             return (self.dead_letters.as_slice(), Name::of(route));
         }
         let has_passed = route.split('/').any(|name| *name == *self.name);
-        (if has_passed { &[] } else { &self.outputs }, Name::of(&format!("{route}/{}", self.name)))
+        (
+            if has_passed { &[] } else { &self.outputs },
+            Name::of(&format!("{route}/{}", self.name)),
+        )
     }
 }
 
@@ -130,6 +153,10 @@ impl TryFrom<String> for Target {
             ["", "exchange", name, key] => (Kind::Exchange, name, word(key)?),
             _ => return Err("must be /topic/NAME, /queue/NAME or /exchange/NAME/KEY".to_owned()),
         };
-        Ok(Self { kind, name: word(name)?, key })
+        Ok(Self {
+            kind,
+            name: word(name)?,
+            key,
+        })
     }
 }

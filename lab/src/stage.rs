@@ -57,14 +57,23 @@ impl Stage {
     pub fn boot(script: &Script) -> Read<Self> {
         let wanted = script.cluster.voters().pop();
         for attempt in 0..BOOTS_MAX {
-            let mut stage = Self::new(u64::from(script.seed) * BOOTS_MAX + attempt, script.cluster.clone())?;
+            let mut stage = Self::new(
+                u64::from(script.seed) * BOOTS_MAX + attempt,
+                script.cluster.clone(),
+            )?;
             while stage.now() < -1
                 && stage.controller().is_none_or(|id| Some(id) == wanted)
                 && stage.limit().is_none()
             {
                 stage.tick(&[]);
             }
-            let runs = |id| stage.lab.world.broker(id).is_some_and(|broker| broker.is_running());
+            let runs = |id| {
+                stage
+                    .lab
+                    .world
+                    .broker(id)
+                    .is_some_and(|broker| broker.is_running())
+            };
             if stage.now() == -1 && stage.controller() == wanted && stage.hosts.ids().all(runs) {
                 return Ok(stage);
             }
@@ -78,13 +87,21 @@ impl Stage {
     fn new(seed: u64, cluster: Rc<Cluster>) -> Read<Self> {
         let latency = duration(LATENCY_MS);
         let mut world = World::new(seed, instant(-BOOT_MS), Vec::new(), Latencies::default());
-        world.set_latencies(latency, Latencies { network_max: latency, storage_max: latency });
+        world.set_latencies(
+            latency,
+            Latencies {
+                network_max: latency,
+                storage_max: latency,
+            },
+        );
         let (mut lab, mut hosts) = (Observed::new(world, Rng::new(!seed)), Hosts::default());
         lab.recorder.now = -BOOT_MS;
         // The lowest voter stands as soon as the others are connected, and would always win.
         delay_other_voters(&mut lab.world, &cluster, duration(HEAD_START_MS));
         for _ in 0..cluster.brokers.0 {
-            hosts.add(&mut lab, &cluster).map_err(|reason| InputError::new("cluster", reason))?;
+            hosts
+                .add(&mut lab, &cluster)
+                .map_err(|reason| InputError::new("cluster", reason))?;
         }
         delay_other_voters(&mut lab.world, &cluster, duration(0));
         lab.observe();
@@ -106,9 +123,13 @@ impl Stage {
 
     /// The running broker that leads the quorum, unless another voter is in a later epoch.
     pub fn controller(&self) -> Option<BrokerId> {
-        let awake = self.hosts.ids().filter(|id| self.hosts.states[id] != Process::Frozen);
+        let awake = self
+            .hosts
+            .ids()
+            .filter(|id| self.hosts.states[id] != Process::Frozen);
         let quorums = awake.filter_map(|id| Some((id, self.lab.world.broker(id)?.quorum())));
-        let (id, newest) = quorums.max_by_key(|(_, quorum)| (quorum.epoch(), quorum.is_leader()))?;
+        let (id, newest) =
+            quorums.max_by_key(|(_, quorum)| (quorum.epoch(), quorum.is_leader()))?;
         newest.is_leader().then_some(id)
     }
 
@@ -116,13 +137,24 @@ impl Stage {
     pub fn voters(&self) -> Vec<BrokerId> {
         let brokers = self.hosts.ids().filter_map(|id| self.lab.world.broker(id));
         let newest = brokers.max_by_key(|broker| broker.replayed());
-        newest.map_or_else(|| self.cluster.voters(), |broker| broker.quorum().voters().collect())
+        newest.map_or_else(
+            || self.cluster.voters(),
+            |broker| broker.quorum().voters().collect(),
+        )
     }
 
     /// The limit that the run has reached, if any. It can't go on then.
     pub fn limit(&self) -> Option<&'static str> {
-        let Observed { world, recorder, ledger, .. } = &self.lab;
-        let messages = self.queues.as_ref().map_or(0, |queues| queues.ledger.messages.len());
+        let Observed {
+            world,
+            recorder,
+            ledger,
+            ..
+        } = &self.lab;
+        let messages = self
+            .queues
+            .as_ref()
+            .map_or(0, |queues| queues.ledger.messages.len());
         let limits = [
             (self.now() >= TIME_MAX, "time"),
             (ledger.records.len() + messages >= RECORDS_MAX, "records"),
@@ -133,7 +165,9 @@ impl Stage {
                 "facts",
             ),
         ];
-        limits.into_iter().find_map(|(is_reached, limit)| is_reached.then_some(limit))
+        limits
+            .into_iter()
+            .find_map(|(is_reached, limit)| is_reached.then_some(limit))
     }
 
     /// Lets one ms pass, with the commands of that ms.
@@ -141,8 +175,14 @@ impl Stage {
         self.lab.recorder.now += 1;
         self.run_world();
         for timed in commands {
-            let what = What::Command { command: timed.clone() };
-            let id = self.lab.recorder.add(Node::Client(Name::of(OPERATOR)), None, Vec::new(), what).id;
+            let what = What::Command {
+                command: timed.clone(),
+            };
+            let id = self
+                .lab
+                .recorder
+                .add(Node::Client(Name::of(OPERATOR)), None, Vec::new(), what)
+                .id;
             self.lab.recorder.cause = Cause::Fact(id);
             self.lab.reported.clear();
             let mut all = [&timed.command].into_iter().chain(&timed.instances);
@@ -176,7 +216,10 @@ impl Stage {
             while let Some(what) = lab.world.pop_inbox() {
                 if !self.operator.line.take(lab, &what)
                     && !self.actors.iter_mut().any(|actor| actor.take(lab, &what))
-                    && !self.queues.as_mut().is_some_and(|queues| queues.take(lab, &what))
+                    && !self
+                        .queues
+                        .as_mut()
+                        .is_some_and(|queues| queues.take(lab, &what))
                 {
                     self.guests.take(&what);
                 }
@@ -190,9 +233,19 @@ impl Stage {
         {
             self.admit(name)?;
         }
-        let Self { lab, hosts, actors, operator, guests, queues, cluster } = self;
+        let Self {
+            lab,
+            hosts,
+            actors,
+            operator,
+            guests,
+            queues,
+            cluster,
+        } = self;
         if let Some(queues) = queues
-            && queues.client_names().any(|name| Some(name) == command.client())
+            && queues
+                .client_names()
+                .any(|name| Some(name) == command.client())
         {
             return queues.carry_out(lab, id, command);
         }
@@ -203,11 +256,24 @@ impl Stage {
             Command::Freeze { broker } => hosts.change(lab, *broker, Process::Frozen)?,
             Command::RemoveBroker { broker } => hosts.change(lab, *broker, Process::Removed)?,
             Command::AddBroker {} => hosts.add(lab, cluster)?,
-            Command::Link { from, to, cut, delay_ms, loss_percent } => {
+            Command::Link {
+                from,
+                to,
+                cut,
+                delay_ms,
+                loss_percent,
+            } => {
                 let ends = (hosts.known(*from)?, hosts.known(*to)?);
-                let loss_permille = if *cut { CUT_PERMILLE } else { loss_percent.0 as u64 * 10 };
-                let faults =
-                    Impairment { delay: duration(delay_ms.0), loss_permille, loses_replication: false };
+                let loss_permille = if *cut {
+                    CUT_PERMILLE
+                } else {
+                    loss_percent.0 as u64 * 10
+                };
+                let faults = Impairment {
+                    delay: duration(delay_ms.0),
+                    loss_permille,
+                    loses_replication: false,
+                };
                 hosts.impair(lab, |from, to| (from, to) == ends, |link| *link = faults);
             }
             Command::Isolate { brokers } => {
@@ -220,9 +286,15 @@ impl Stage {
             }
             Command::HoldReplication { broker } => {
                 let held = hosts.known(*broker)?;
-                hosts.impair(lab, |a, b| a == held || b == held, |link| link.loses_replication = true);
+                hosts.impair(
+                    lab,
+                    |a, b| a == held || b == held,
+                    |link| link.loses_replication = true,
+                );
             }
-            Command::Heal {} => hosts.impair(lab, |_, _| true, |link| *link = Impairment::default()),
+            Command::Heal {} => {
+                hosts.impair(lab, |_, _| true, |link| *link = Impairment::default())
+            }
 
             Command::Topic(spec) => {
                 let call = operator.creation(id, hosts, spec)?;
@@ -230,7 +302,14 @@ impl Stage {
             }
             Command::Partitions { topic, count } => {
                 let topics = vec![(topic.to_string(), count.0, Vec::new())];
-                operator.call(lab, id, AdminCall::CreatePartitions { topics, validate_only: false });
+                operator.call(
+                    lab,
+                    id,
+                    AdminCall::CreatePartitions {
+                        topics,
+                        validate_only: false,
+                    },
+                );
             }
             Command::ConfigureTopic { topic, config } => {
                 operator.call(lab, id, configuration(TOPIC, topic, config))
@@ -238,45 +317,82 @@ impl Stage {
             Command::ConfigureGroup { group, config } => {
                 operator.call(lab, id, configuration(GROUP, group, config))
             }
-            Command::Reassign { topic, partition, on } => {
-                let moved = vec![(partition.0, Some(on.iter().map(|broker| broker.0).collect()))];
+            Command::Reassign {
+                topic,
+                partition,
+                on,
+            } => {
+                let moved = vec![(
+                    partition.0,
+                    Some(on.iter().map(|broker| broker.0).collect()),
+                )];
                 operator.call(
                     lab,
                     id,
                     AdminCall::AlterPartitionReassignments(vec![(topic.to_string(), moved)]),
                 );
             }
-            Command::ElectPreferred {} => {
-                operator.call(lab, id, AdminCall::ElectLeaders { unclean: false, partitions: None })
-            }
+            Command::ElectPreferred {} => operator.call(
+                lab,
+                id,
+                AdminCall::ElectLeaders {
+                    unclean: false,
+                    partitions: None,
+                },
+            ),
             Command::AddVoter { broker } => {
                 let new = lab
                     .world
                     .broker(hosts.known(*broker)?)
                     .ok_or_else(|| coded!("voterDown", "a new voter must be running"))?;
                 let (directory, host) = (new.quorum().directory(), format!("broker-{}", broker.0));
-                operator.call(lab, id, AdminCall::AddRaftVoter { id: broker.0, directory, host, port: 9092 });
+                operator.call(
+                    lab,
+                    id,
+                    AdminCall::AddRaftVoter {
+                        id: broker.0,
+                        directory,
+                        host,
+                        port: 9092,
+                    },
+                );
             }
 
             Command::Producer(spec) => self.enter(Spec::Producer(spec.clone()), Vec::new())?,
-            Command::Consumer(spec) => self.enter(Spec::Consumer(spec.clone()), spec.written().collect())?,
-            Command::Send { client, key, kind } => named(actors, client)?.send(lab, key.clone(), *kind)?,
-            Command::Seek { client, offset, time } => {
+            Command::Consumer(spec) => {
+                self.enter(Spec::Consumer(spec.clone()), spec.written().collect())?
+            }
+            Command::Send { client, key, kind } => {
+                named(actors, client)?.send(lab, key.clone(), *kind)?
+            }
+            Command::Seek {
+                client,
+                offset,
+                time,
+            } => {
                 let actor = named(actors, client)?;
                 let partitions = actor.seekable()?;
                 match offset {
-                    Some(offset) => {
-                        partitions.iter().for_each(|partition| actor.seek(lab, *partition, offset.0.into()))
+                    Some(offset) => partitions
+                        .iter()
+                        .for_each(|partition| actor.seek(lab, *partition, offset.0.into())),
+                    None => {
+                        operator.look_up(lab, id, client, &actor.topic, time.unwrap_or_default().0)
                     }
-                    None => operator.look_up(lab, id, client, &actor.topic, time.unwrap_or_default().0),
                 }
             }
             Command::Pace { client, ms } => named(actors, client)?.status.pace_ms = ms.0,
             Command::KeepSending { client } => named(actors, client)?.status.count = None,
             Command::LoseAck { client } => named(actors, client)?.loses_ack = true,
-            Command::CrashClient { client } => named(actors, client)?.change(lab, Process::Crashed)?,
-            Command::StopClient { client } => named(actors, client)?.change(lab, Process::Stopping)?,
-            Command::StartClient { client } => named(actors, client)?.change(lab, Process::Running)?,
+            Command::CrashClient { client } => {
+                named(actors, client)?.change(lab, Process::Crashed)?
+            }
+            Command::StopClient { client } => {
+                named(actors, client)?.change(lab, Process::Stopping)?
+            }
+            Command::StartClient { client } => {
+                named(actors, client)?.change(lab, Process::Running)?
+            }
 
             Command::Exchange(_)
             | Command::Queue(_)
@@ -296,7 +412,11 @@ impl Stage {
                 }
             }
 
-            Command::Request { conn, broker, frame } => guests.send(lab, *conn, hosts.known(*broker)?, frame),
+            Command::Request {
+                conn,
+                broker,
+                frame,
+            } => guests.send(lab, *conn, hosts.known(*broker)?, frame),
             Command::HangUp { conn } => guests.hang_up(lab, *conn),
         }
         Ok(())
@@ -305,9 +425,14 @@ impl Stage {
     /// True if the command takes the place of an instance of the same service.
     fn is_replaced(&self, command: &Command, name: &Name, service: &Service) -> bool {
         let known = if let Command::Producer(_) | Command::Consumer(_) = command {
-            self.actors.iter().find(|actor| actor.name == *name).map(Actor::service)
+            self.actors
+                .iter()
+                .find(|actor| actor.name == *name)
+                .map(Actor::service)
         } else {
-            self.queues.as_ref().and_then(|queues| queues.service_of(name))
+            self.queues
+                .as_ref()
+                .and_then(|queues| queues.service_of(name))
         };
         service.replaces && known.is_some_and(|known| known.name == service.name)
     }
@@ -315,12 +440,21 @@ impl Stage {
     /// Fails unless the run can have one more client of this name.
     fn admit(&self, name: &Name) -> Done {
         let of_queues = self.queues.iter().flat_map(QueueSide::client_names);
-        let names: Vec<&Name> = self.actors.iter().map(|actor| &actor.name).chain(of_queues).collect();
+        let names: Vec<&Name> = self
+            .actors
+            .iter()
+            .map(|actor| &actor.name)
+            .chain(of_queues)
+            .collect();
         if [OPERATOR, GUEST].contains(&&**name) || names.contains(&name) {
             return Err(coded!("nameTaken", "the name {name} is taken", name));
         }
         if names.len() >= CLIENTS_MAX {
-            return Err(coded!("clientsMax", "a run has at most {max} clients", max = CLIENTS_MAX));
+            return Err(coded!(
+                "clientsMax",
+                "a run has at most {max} clients",
+                max = CLIENTS_MAX
+            ));
         }
         Ok(())
     }
@@ -334,7 +468,11 @@ impl Stage {
                 return Err(coded!("noTopic", "there is no topic {topic}", topic));
             }
         }
-        for old in self.actors.iter_mut().filter(|old| old.service().name == actor.name) {
+        for old in self
+            .actors
+            .iter_mut()
+            .filter(|old| old.service().name == actor.name)
+        {
             old.next = None;
             if old.status.state == Process::Running {
                 old.change(&mut self.lab, Process::Stopping)?;
@@ -362,7 +500,14 @@ fn delay_other_voters(world: &mut World, cluster: &Cluster, delay: Duration) {
     let voters = cluster.voters();
     for from in voters.iter().rev().skip(1) {
         for to in voters.iter().filter(|to| *to != from) {
-            world.impair(*from, *to, Impairment { delay, ..Impairment::default() });
+            world.impair(
+                *from,
+                *to,
+                Impairment {
+                    delay,
+                    ..Impairment::default()
+                },
+            );
         }
     }
 }

@@ -39,9 +39,16 @@ pub fn why(facts: &[Rc<Fact>], id: FactId) -> Steps<'_> {
     let mut last = id;
     while chain.len() < STEPS_MAX {
         let until_then = &facts[..facts.partition_point(|fact| fact.at <= facts[last].at)];
-        let steps =
-            Past { facts: &facts[..last], fact: &facts[last], until_then }.reason().unwrap_or_default();
-        let Some(&(link, end)) = steps.last() else { break };
+        let steps = Past {
+            facts: &facts[..last],
+            fact: &facts[last],
+            until_then,
+        }
+        .reason()
+        .unwrap_or_default();
+        let Some(&(link, end)) = steps.last() else {
+            break;
+        };
         last = end.id;
         chain.extend(steps);
         if matches!(link, Link::LastHeard) {
@@ -73,19 +80,37 @@ pub fn last_change<'a>(
     let is = |topic: &TopicName, partition: &PartitionIndex| (topic, *partition) == (name, index);
     if let Property::Leader | Property::Isr = property {
         let epoch = |fact: &Fact| match fact.event()? {
-            PartitionChanged { topic, partition, leader_epoch, partition_epoch, .. }
-            | PartitionRole { topic, partition, leader_epoch, partition_epoch, .. }
-                if is(topic, partition) =>
-            {
-                Some(if let Property::Leader = property { leader_epoch.0 } else { partition_epoch.0 })
+            PartitionChanged {
+                topic,
+                partition,
+                leader_epoch,
+                partition_epoch,
+                ..
             }
+            | PartitionRole {
+                topic,
+                partition,
+                leader_epoch,
+                partition_epoch,
+                ..
+            } if is(topic, partition) => Some(if let Property::Leader = property {
+                leader_epoch.0
+            } else {
+                partition_epoch.0
+            }),
             _ => None,
         };
         let newest = facts.iter().filter_map(|fact| epoch(fact)).max()?;
-        let mut reports = facts.iter().map(Rc::as_ref).filter(|fact| epoch(fact) == Some(newest));
+        let mut reports = facts
+            .iter()
+            .map(Rc::as_ref)
+            .filter(|fact| epoch(fact) == Some(newest));
         // A controller that is replaced before the commit never announces its decision. Then only replicas tell of it.
         let is_announced = |fact: &&Fact| matches!(fact.event(), Some(PartitionChanged { elected, .. }) if *elected || matches!(property, Property::Isr));
-        return reports.clone().find(is_announced).or_else(|| reports.next());
+        return reports
+            .clone()
+            .find(is_announced)
+            .or_else(|| reports.next());
     }
     facts.iter().map(Rc::as_ref).rfind(|fact| match (property, fact.event()) {
         (
@@ -121,25 +146,36 @@ impl<'a> Past<'a> {
         let special = match &self.fact.what {
             What::Event { event, .. } => self.of_event(event),
             // A fetch or a heartbeat follows the one before it, for ever.
-            What::Frame(frame) if frame.about == About::Routine && frame.answers.is_none() => return None,
+            What::Frame(frame) if frame.about == About::Routine && frame.answers.is_none() => {
+                return None;
+            }
             What::Frame(frame) => self.of_frame(frame),
-            What::Lost { place, .. } => {
-                because(last_change(self.until_then, &place.tp.topic, place.tp.partition, &Property::Leader))
+            What::Lost { place, .. } => because(last_change(
+                self.until_then,
+                &place.tp.topic,
+                place.tp.partition,
+                &Property::Leader,
+            )),
+            What::Violation { .. } => {
+                because(self.in_turn(|fact| matches!(fact.what, What::Lost { .. })))
             }
-            What::Violation { .. } => because(self.in_turn(|fact| matches!(fact.what, What::Lost { .. }))),
-            What::Delivered { .. } => {
-                because(self.with_record(|fact| fact.frame().is_some_and(|frame| frame.to == *node)))
-            }
+            What::Delivered { .. } => because(
+                self.with_record(|fact| fact.frame().is_some_and(|frame| frame.to == *node)),
+            ),
             What::Assigned { .. } if self.input()?.frame().is_some() => {
-                let is_own =
-                    |member: &GroupMember| matches!(node, Node::Client(name) if **name == *member.client_id);
+                let is_own = |member: &GroupMember| matches!(node, Node::Client(name) if **name == *member.client_id);
                 let state = self.last(|fact| matches!(fact.event(), Some(GroupState { members, .. }) if members.iter().any(is_own)));
                 Some([because(self.input())?, because(state).unwrap_or_default()].concat())
             }
             What::Processed { .. } => {
                 because(self.with_record(|fact| matches!(fact.what, What::Delivered { .. })))
             }
-            What::Sent if !matches!(self.input()?.what, What::Command { .. } | What::Processed { .. }) => {
+            What::Sent
+                if !matches!(
+                    self.input()?.what,
+                    What::Command { .. } | What::Processed { .. }
+                ) =>
+            {
                 because(self.process_of(node))
             }
             _ => None,
@@ -150,7 +186,12 @@ impl<'a> Past<'a> {
     fn of_event(self, event: &ClusterEvent) -> Option<Steps<'a>> {
         use ApiKey::*;
         match event {
-            PartitionChanged { topic, partition, isr, .. } => {
+            PartitionChanged {
+                topic,
+                partition,
+                isr,
+                ..
+            } => {
                 let turn = |fact: &Fact| {
                     matches!(
                         fact.event(),
@@ -165,14 +206,23 @@ impl<'a> Past<'a> {
                 };
                 because(self.in_turn(turn)).or_else(|| self.of_change(topic, *partition, isr))
             }
-            Truncated { topic, partition, .. } => Some(
+            Truncated {
+                topic, partition, ..
+            } => Some(
                 [
                     because(self.input())?,
-                    because(last_change(self.facts, topic, *partition, &Property::Leader))?,
+                    because(last_change(
+                        self.facts,
+                        topic,
+                        *partition,
+                        &Property::Leader,
+                    ))?,
                 ]
                 .concat(),
             ),
-            BrokerFenced { id } => self.silence(&Node::Broker(*id), |frame| frame.api == BrokerHeartbeat),
+            BrokerFenced { id } => {
+                self.silence(&Node::Broker(*id), |frame| frame.api == BrokerHeartbeat)
+            }
             BrokerUnfenced { id } | BrokerRegistered { id } => {
                 let asked = self.heard(&Node::Broker(*id), |frame| {
                     matches!(frame.api, BrokerHeartbeat | BrokerRegistration)
@@ -182,27 +232,51 @@ impl<'a> Past<'a> {
                     command(fact).is_some_and(|command| separates(command, *id, &self.fact.node))
                 };
                 let cut = self.last(is_cut);
-                let healed = cut.and_then(|cut| self.facts[cut.id..].iter().find(|fact| is_heal(fact)));
-                let back =
-                    Some(healed.map(Rc::as_ref).filter(|healed| healed.id > started.id).unwrap_or(started));
+                let healed =
+                    cut.and_then(|cut| self.facts[cut.id..].iter().find(|fact| is_heal(fact)));
+                let back = Some(
+                    healed
+                        .map(Rc::as_ref)
+                        .filter(|healed| healed.id > started.id)
+                        .unwrap_or(started),
+                );
                 Some([because(asked)?, because(back)?].concat())
             }
-            TopicCreated { topic, .. } | PartitionsCreated { topic, .. } | ConfigChanged { topic, .. } => {
-                because(self.last(|fact| match (event, command(fact)) {
-                    (TopicCreated { .. }, Some(Command::Topic(TopicSpec { topic: named, .. })))
-                    | (PartitionsCreated { .. }, Some(Command::Partitions { topic: named, .. }))
-                    | (ConfigChanged { .. }, Some(Command::ConfigureTopic { topic: named, .. })) => {
-                        **named == *topic.as_str()
-                    }
-                    _ => false,
-                }))
+            TopicCreated { topic, .. }
+            | PartitionsCreated { topic, .. }
+            | ConfigChanged { topic, .. } => {
+                because(
+                    self.last(|fact| match (event, command(fact)) {
+                        (
+                            TopicCreated { .. },
+                            Some(Command::Topic(TopicSpec { topic: named, .. })),
+                        )
+                        | (
+                            PartitionsCreated { .. },
+                            Some(Command::Partitions { topic: named, .. }),
+                        )
+                        | (
+                            ConfigChanged { .. },
+                            Some(Command::ConfigureTopic { topic: named, .. }),
+                        ) => **named == *topic.as_str(),
+                        _ => false,
+                    }),
+                )
             }
             ControllerActive { .. } => because(self.own_role(|role, _| role == "leader")),
             QuorumRole { role: "leader", .. } => Some(
-                [because(self.input())?, because(self.own_role(|role, _| role == "candidate"))?].concat(),
+                [
+                    because(self.input())?,
+                    because(self.own_role(|role, _| role == "candidate"))?,
+                ]
+                .concat(),
             ),
-            QuorumRole { role: "candidate" | "prospective", .. } => {
-                let Some(QuorumRole { leader, .. }) = self.own_role(|_, leader| leader.is_some())?.event()
+            QuorumRole {
+                role: "candidate" | "prospective",
+                ..
+            } => {
+                let Some(QuorumRole { leader, .. }) =
+                    self.own_role(|_, leader| leader.is_some())?.event()
                 else {
                     return None;
                 };
@@ -210,11 +284,18 @@ impl<'a> Past<'a> {
                     frame.api == Fetch && frame.to == self.fact.node
                 })
             }
-            QuorumRole { role: "resigned", .. } => Some(vec![(Link::Fault, self.last(is_broker_fault)?)]),
-            OffsetsCommitted { group, .. } => {
-                because(self.last(|fact| fact.frame().and_then(committing_group).as_ref() == Some(group)))
-            }
-            GroupState { group, state: "Stable", kind: "classic", .. } => because(self.group_state(group)),
+            QuorumRole {
+                role: "resigned", ..
+            } => Some(vec![(Link::Fault, self.last(is_broker_fault)?)]),
+            OffsetsCommitted { group, .. } => because(
+                self.last(|fact| fact.frame().and_then(committing_group).as_ref() == Some(group)),
+            ),
+            GroupState {
+                group,
+                state: "Stable",
+                kind: "classic",
+                ..
+            } => because(self.group_state(group)),
             GroupState { group, members, .. } => {
                 let before = self.group_state(group);
                 let earlier = match before.and_then(Fact::event) {
@@ -225,11 +306,18 @@ impl<'a> Past<'a> {
                 if let Some(gone) = earlier.iter().find(|member| !members.contains(member)) {
                     return self.silence(&client(gone), |_| true);
                 }
-                let Some(new) = members.iter().find(|member| !earlier.contains(member)).map(client) else {
+                let Some(new) = members
+                    .iter()
+                    .find(|member| !earlier.contains(member))
+                    .map(client)
+                else {
                     return because(before);
                 };
                 let joined = self.heard(&new, |frame| {
-                    matches!(frame.api, JoinGroup | ConsumerGroupHeartbeat | ShareGroupHeartbeat)
+                    matches!(
+                        frame.api,
+                        JoinGroup | ConsumerGroupHeartbeat | ShareGroupHeartbeat
+                    )
                 });
                 Some([because(joined)?, because(self.process_of(&new))?].concat())
             }
@@ -238,36 +326,68 @@ impl<'a> Past<'a> {
     }
 
     /// A change of a partition for which somebody has asked.
-    fn of_change(self, topic: &TopicName, partition: PartitionIndex, isr: &[BrokerId]) -> Option<Steps<'a>> {
-        let before = self.facts.iter().rev().find_map(|fact| match fact.event()? {
-            PartitionChanged { topic: of, partition: index, isr: was, leader, .. }
-            | PartitionRole { topic: of, partition: index, isr: was, leader, .. }
-                if (of, *index) == (topic, partition) && fact.at < self.fact.at =>
-            {
-                Some((was, Node::Broker((*leader)?)))
-            }
-            _ => None,
-        });
+    fn of_change(
+        self,
+        topic: &TopicName,
+        partition: PartitionIndex,
+        isr: &[BrokerId],
+    ) -> Option<Steps<'a>> {
+        let before = self
+            .facts
+            .iter()
+            .rev()
+            .find_map(|fact| match fact.event()? {
+                PartitionChanged {
+                    topic: of,
+                    partition: index,
+                    isr: was,
+                    leader,
+                    ..
+                }
+                | PartitionRole {
+                    topic: of,
+                    partition: index,
+                    isr: was,
+                    leader,
+                    ..
+                } if (of, *index) == (topic, partition) && fact.at < self.fact.at => {
+                    Some((was, Node::Broker((*leader)?)))
+                }
+                _ => None,
+            });
         let is_recent = |fact: &&Fact| fact.at + DECISION_MS >= self.fact.at;
         let order = self.last(|fact| match command(fact) {
-            Some(Command::Reassign { topic: named, partition: index, .. }) => {
-                **named == *topic.as_str() && index.0 == partition.0
-            }
+            Some(Command::Reassign {
+                topic: named,
+                partition: index,
+                ..
+            }) => **named == *topic.as_str() && index.0 == partition.0,
             Some(Command::ElectPreferred {}) => {
-                matches!(self.fact.event(), Some(PartitionChanged { elected: true, .. }))
+                matches!(
+                    self.fact.event(),
+                    Some(PartitionChanged { elected: true, .. })
+                )
             }
             _ => false,
         });
         let ordered = because(order.filter(is_recent));
-        let Some((was, leader)) = before.filter(|(was, _)| *was != isr) else { return ordered };
+        let Some((was, leader)) = before.filter(|(was, _)| *was != isr) else {
+            return ordered;
+        };
         // A leader that is the controller asks without a frame.
-        let asked =
-            because(self.heard(&leader, |frame| frame.api == ApiKey::AlterPartition).filter(is_recent));
-        let fetch =
-            |frame: &Frame| frame.api == ApiKey::Fetch && frame.answers.is_none() && frame.to == leader;
+        let asked = because(
+            self.heard(&leader, |frame| frame.api == ApiKey::AlterPartition)
+                .filter(is_recent),
+        );
+        let fetch = |frame: &Frame| {
+            frame.api == ApiKey::Fetch && frame.answers.is_none() && frame.to == leader
+        };
         let follower = match was.iter().find(|id| !isr.contains(id)) {
             Some(gone) => ordered.or_else(|| self.silence(&Node::Broker(*gone), fetch)),
-            None => because(self.heard(&Node::Broker(*isr.iter().find(|id| !was.contains(id))?), fetch)),
+            None => because(self.heard(
+                &Node::Broker(*isr.iter().find(|id| !was.contains(id))?),
+                fetch,
+            )),
         };
         Some(asked.into_iter().chain(follower).flatten().collect())
     }
@@ -276,22 +396,31 @@ impl<'a> Past<'a> {
         let is_own = |fact: &Fact| fact.node == self.fact.node;
         match (&self.fact.node, &frame.to) {
             // The record's send, or the end of the last attempt.
-            (Node::Client(_), _) if frame.api == ApiKey::Produce => because(self.with_record(|fact| {
-                fact.frame().map_or(is_own(fact), |earlier| earlier.to == self.fact.node)
-            })),
-            (Node::Client(_), _) if matches!(frame.api, ApiKey::OffsetCommit | ApiKey::TxnOffsetCommit) => {
+            (Node::Client(_), _) if frame.api == ApiKey::Produce => {
+                because(self.with_record(|fact| {
+                    fact.frame()
+                        .map_or(is_own(fact), |earlier| earlier.to == self.fact.node)
+                }))
+            }
+            (Node::Client(_), _)
+                if matches!(frame.api, ApiKey::OffsetCommit | ApiKey::TxnOffsetCommit) =>
+            {
                 // The last record that the program has processed or fetched.
                 because(self.last(|fact| {
                     !fact.records.is_empty()
-                        && fact.frame().map_or(is_own(fact), |earlier| earlier.to == self.fact.node)
+                        && fact
+                            .frame()
+                            .map_or(is_own(fact), |earlier| earlier.to == self.fact.node)
                 }))
             }
             (_, Node::Client(_)) => {
-                because(self.with_record(|fact| is_own(fact) && matches!(fact.what, What::Committed { .. })))
+                because(self.with_record(|fact| {
+                    is_own(fact) && matches!(fact.what, What::Committed { .. })
+                }))
             }
-            _ if frame.answers.is_some() => {
-                because(self.with_record(|fact| is_own(fact) && matches!(fact.what, What::Appended { .. })))
-            }
+            _ if frame.answers.is_some() => because(
+                self.with_record(|fact| is_own(fact) && matches!(fact.what, What::Appended { .. })),
+            ),
             _ => None,
         }
     }
@@ -299,10 +428,17 @@ impl<'a> Past<'a> {
     /// The last frame that got through from a node, and the fault that may have silenced the node.
     fn silence(self, node: &Node, chosen: impl Fn(&Frame) -> bool) -> Option<Steps<'a>> {
         let heard = self.heard(node, chosen);
-        let listener = heard.and_then(Fact::frame).map_or(&self.fact.node, |frame| &frame.to);
-        let process = self
-            .process_of(node)
-            .filter(|fact| !matches!(fact.what, What::Process { state: Process::Running }));
+        let listener = heard
+            .and_then(Fact::frame)
+            .map_or(&self.fact.node, |frame| &frame.to);
+        let process = self.process_of(node).filter(|fact| {
+            !matches!(
+                fact.what,
+                What::Process {
+                    state: Process::Running
+                }
+            )
+        });
         let fault = process.or_else(|| {
             let Node::Broker(id) = node else { return None };
             let is_lagging = matches!(self.fact.event(), Some(PartitionChanged { .. }));
@@ -311,14 +447,21 @@ impl<'a> Past<'a> {
                     is_lagging && [node, listener].contains(&&Node::Broker(BrokerId(broker.0)))
                 }
                 // What was healed before the last sign of life is no cause.
-                Some(Command::Heal {}) => heard.is_some_and(|heard| fact.at + DECISION_MS < heard.at),
+                Some(Command::Heal {}) => {
+                    heard.is_some_and(|heard| fact.at + DECISION_MS < heard.at)
+                }
                 Some(command) => separates(command, *id, listener),
                 None => false,
             });
             found.filter(|fact| !matches!(command(fact), Some(Command::Heal {})))
         });
         let heard = heard.map(|fact| (Link::LastHeard, fact));
-        Some(heard.into_iter().chain(fault.map(|fact| (Link::Fault, fact))).collect())
+        Some(
+            heard
+                .into_iter()
+                .chain(fault.map(|fact| (Link::Fault, fact)))
+                .collect(),
+        )
     }
 
     fn process_of(self, node: &Node) -> Option<&'a Fact> {
@@ -339,7 +482,10 @@ impl<'a> Past<'a> {
     fn heard(self, from: &Node, chosen: impl Fn(&Frame) -> bool) -> Option<&'a Fact> {
         let has_arrived = |frame: &Frame| frame.arrives.is_some_and(|at| at <= self.fact.at);
         self.last(|fact| {
-            fact.node == *from && fact.frame().is_some_and(|frame| has_arrived(frame) && chosen(frame))
+            fact.node == *from
+                && fact
+                    .frame()
+                    .is_some_and(|frame| has_arrived(frame) && chosen(frame))
         })
     }
 
@@ -369,17 +515,29 @@ impl<'a> Past<'a> {
 }
 
 fn command(fact: &Fact) -> Option<&Command> {
-    if let What::Command { command } = &fact.what { Some(&command.command) } else { None }
+    if let What::Command { command } = &fact.what {
+        Some(&command.command)
+    } else {
+        None
+    }
 }
 
 /// True if a command harms the messages between two brokers.
 fn separates(command: &Command, one: BrokerId, other: &Node) -> bool {
-    let Node::Broker(other) = other else { return false };
+    let Node::Broker(other) = other else {
+        return false;
+    };
     match command {
         Command::Isolate { brokers } => {
             brokers.iter().any(|id| id.0 == one.0) != brokers.iter().any(|id| id.0 == other.0)
         }
-        Command::Link { from, to, cut, delay_ms, loss_percent } => {
+        Command::Link {
+            from,
+            to,
+            cut,
+            delay_ms,
+            loss_percent,
+        } => {
             (*cut || delay_ms.0 > 0 || loss_percent.0 > 0)
                 && [(one.0, other.0), (other.0, one.0)].contains(&(from.0, to.0))
         }
@@ -388,10 +546,16 @@ fn separates(command: &Command, one: BrokerId, other: &Node) -> bool {
 }
 
 fn is_heal(fact: &Fact) -> bool {
-    matches!(command(fact), Some(Command::Heal {} | Command::Link { cut: false, .. }))
+    matches!(
+        command(fact),
+        Some(Command::Heal {} | Command::Link { cut: false, .. })
+    )
 }
 
 fn is_broker_fault(fact: &Fact) -> bool {
     use Command::*;
-    matches!(command(fact), Some(Crash { .. } | Stop { .. } | Freeze { .. } | Isolate { .. } | Link { .. }))
+    matches!(
+        command(fact),
+        Some(Crash { .. } | Stop { .. } | Freeze { .. } | Isolate { .. } | Link { .. })
+    )
 }

@@ -8,7 +8,9 @@ use crate::json_schema::text::{excerpt, read_schema};
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 
-const PRIMITIVES: [&str; 8] = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"];
+const PRIMITIVES: [&str; 8] = [
+    "null", "boolean", "int", "long", "float", "double", "bytes", "string",
+];
 const NAME_BYTES_MAX: usize = 1000;
 const PARSER_BYTES_MAX: usize = 64 << 20;
 
@@ -29,7 +31,9 @@ impl Rewriter {
         match schema {
             Value::String(name) if !PRIMITIVES.contains(&name.as_str()) => {
                 let spellings = [self.full_name(name, namespace)?, format!(".{name}")];
-                let found = spellings.into_iter().find(|full| self.defined.contains(full));
+                let found = spellings
+                    .into_iter()
+                    .find(|full| self.defined.contains(full));
                 *name = found.ok_or_else(|| {
                     format!(
                         "The type {:?} is not defined before its first use, or in a reference.",
@@ -39,16 +43,25 @@ impl Rewriter {
             }
             Value::Array(branches) => {
                 self.reserve(branches.len() * 100)?;
-                return branches.iter_mut().map(|branch| self.rewrite(branch, namespace)).collect();
+                return branches
+                    .iter_mut()
+                    .map(|branch| self.rewrite(branch, namespace))
+                    .collect();
             }
             Value::Object(object) => {
                 let kind = object.get("type").and_then(Value::as_str);
-                let kind = kind.ok_or("Each type needs a \"type\" that is a string.")?.to_owned();
+                let kind = kind
+                    .ok_or("Each type needs a \"type\" that is a string.")?
+                    .to_owned();
                 match kind.as_str() {
-                    "record" | "error" | "enum" | "fixed" => return self.named(object, &kind, namespace),
+                    "record" | "error" | "enum" | "fixed" => {
+                        return self.named(object, &kind, namespace);
+                    }
                     "array" => return self.parent(object, "type", "items", namespace),
                     "map" => return self.parent(object, "type", "values", namespace),
-                    name if object.len() > 1 && PRIMITIVES.contains(&name) => return Ok(kind.into()),
+                    name if object.len() > 1 && PRIMITIVES.contains(&name) => {
+                        return Ok(kind.into());
+                    }
                     _ => *schema = kind.into(),
                 }
                 return self.rewrite(schema, namespace);
@@ -87,9 +100,21 @@ impl Rewriter {
         object.insert("name".into(), full.as_str().into());
         self.attributes(object, Some(namespace))?;
         if matches!(kind, "enum" | "fixed") {
-            self.reserve(object.get("symbols").and_then(Value::as_array).map_or(0, Vec::len) * 40)?;
-            let mut outline =
-                pick(object, &["type", "name", if kind == "enum" { "symbols" } else { "size" }]);
+            self.reserve(
+                object
+                    .get("symbols")
+                    .and_then(Value::as_array)
+                    .map_or(0, Vec::len)
+                    * 40,
+            )?;
+            let mut outline = pick(
+                object,
+                &[
+                    "type",
+                    "name",
+                    if kind == "enum" { "symbols" } else { "size" },
+                ],
+            );
             if let Some(default) = object.get("default").filter(|default| default.is_string()) {
                 outline["default"] = default.clone();
             }
@@ -99,7 +124,10 @@ impl Rewriter {
         outline["type"] = "record".into();
         if let Some(Value::Array(fields)) = object.get_mut("fields") {
             self.records += 1;
-            let fields: Result<_, _> = fields.iter_mut().map(|field| self.field(field, namespace)).collect();
+            let fields: Result<_, _> = fields
+                .iter_mut()
+                .map(|field| self.field(field, namespace))
+                .collect();
             outline["fields"] = fields?;
             self.records -= 1;
         }
@@ -107,13 +135,24 @@ impl Rewriter {
     }
 
     fn field(&mut self, field: &mut Value, namespace: &str) -> Result<Value, String> {
-        let field = field.as_object_mut().ok_or("Each field must be an object.")?;
+        let field = field
+            .as_object_mut()
+            .ok_or("Each field must be an object.")?;
         self.attributes(field, None)?;
         if let Some(order) = field.remove("order") {
-            match order.as_str().unwrap_or_default().to_ascii_lowercase().as_str() {
+            match order
+                .as_str()
+                .unwrap_or_default()
+                .to_ascii_lowercase()
+                .as_str()
+            {
                 "ascending" => {}
                 order @ ("descending" | "ignore") => _ = field.insert("order".into(), order.into()),
-                _ => return Err("A field's \"order\" must be ascending, descending or ignore.".into()),
+                _ => {
+                    return Err(
+                        "A field's \"order\" must be ascending, descending or ignore.".into(),
+                    );
+                }
             }
         }
         let outline = self.parent(field, "name", "type", namespace)?;
@@ -133,12 +172,17 @@ impl Rewriter {
         if object.get("doc").is_some_and(Value::is_null) {
             object.remove("doc");
         }
-        let Some(aliases) = object.remove("aliases") else { return Ok(()) };
+        let Some(aliases) = object.remove("aliases") else {
+            return Ok(());
+        };
         let mut sorted = BTreeSet::new();
         for alias in aliases.as_array().ok_or(MALFORMED)? {
             let alias = alias.as_str().ok_or(MALFORMED)?;
             sorted.insert(match namespace {
-                Some(namespace) => self.full_name(alias, namespace)?.trim_start_matches('.').to_owned(),
+                Some(namespace) => self
+                    .full_name(alias, namespace)?
+                    .trim_start_matches('.')
+                    .to_owned(),
                 None => alias.to_owned(),
             });
         }
@@ -149,16 +193,25 @@ impl Rewriter {
     }
 
     fn full_name(&mut self, name: &str, namespace: &str) -> Result<String, String> {
-        let full = if name.contains('.') { name.into() } else { format!("{namespace}.{name}") };
+        let full = if name.contains('.') {
+            name.into()
+        } else {
+            format!("{namespace}.{name}")
+        };
         if full.len() > NAME_BYTES_MAX {
-            return Err(format!("The name {:?} is longer than {NAME_BYTES_MAX} bytes.", excerpt(&full)));
+            return Err(format!(
+                "The name {:?} is longer than {NAME_BYTES_MAX} bytes.",
+                excerpt(&full)
+            ));
         }
         self.reserve(2 * full.len())?;
         Ok(full)
     }
 
     fn reserve(&mut self, bytes: usize) -> Result<(), String> {
-        self.parser_bytes = self.parser_bytes.saturating_add(bytes.saturating_mul(self.records + 2));
+        self.parser_bytes = self
+            .parser_bytes
+            .saturating_add(bytes.saturating_mul(self.records + 2));
         if self.parser_bytes > PARSER_BYTES_MAX {
             return Err("The schema has too many fields and names for its depth.".into());
         }
@@ -168,6 +221,9 @@ impl Rewriter {
 
 fn pick(object: &Object, keys: &[&str]) -> Value {
     let mut picked = Object::new();
-    picked.extend(keys.iter().filter_map(|&key| Some((key.into(), object.get(key)?.clone()))));
+    picked.extend(
+        keys.iter()
+            .filter_map(|&key| Some((key.into(), object.get(key)?.clone()))),
+    );
     picked.into()
 }

@@ -8,8 +8,11 @@ use crate::format::Problem;
 use crate::json_schema::text::excerpt;
 
 pub fn problems(reader: &Schema, writer: &Schema) -> Result<Vec<Problem>, String> {
-    let mut comparison =
-        Comparison { readers: &reader.types, writers: &writer.types, search: Search::default() };
+    let mut comparison = Comparison {
+        readers: &reader.types,
+        writers: &writer.types,
+        search: Search::default(),
+    };
     comparison.compare(reader.name(), reader.root, writer.root)?;
     Ok(comparison.search.problems)
 }
@@ -32,53 +35,103 @@ impl<'a> Comparison<'a> {
 
     fn resolve(&mut self, reader: Id, writer: Id) -> Result<(), String> {
         match (&self.readers[reader], &self.writers[writer]) {
-            (_, Type::Union(union)) => {
-                union.branches.iter().try_for_each(|&id| self.compare("", reader, id))?
-            }
+            (_, Type::Union(union)) => union
+                .branches
+                .iter()
+                .try_for_each(|&id| self.compare("", reader, id))?,
             (Type::Union(union), _) => self.union(union, reader, writer)?,
             (read, written) if !matches(read, written) => {
-                let code = if read.kind() == written.kind() { "NAME_MISMATCH" } else { "TYPE_MISMATCH" };
+                let code = if read.kind() == written.kind() {
+                    "NAME_MISMATCH"
+                } else {
+                    "TYPE_MISMATCH"
+                };
                 self.mismatch(code, reader, writer);
             }
             (Type::Array(read), Type::Array(written)) | (Type::Map(read), Type::Map(written)) => {
                 self.compare("[]", *read, *written)?;
             }
-            (Type::Fixed { size: read, .. }, Type::Fixed { size: written, .. }) if read != written => {
-                let message = format!("The reader expects {read} bytes, but the writer has {written}.");
+            (Type::Fixed { size: read, .. }, Type::Fixed { size: written, .. })
+                if read != written =>
+            {
+                let message =
+                    format!("The reader expects {read} bytes, but the writer has {written}.");
                 self.search.report("FIXED_SIZE_MISMATCH", "", message);
             }
-            (Type::Enum { positions, has_default: false, .. }, Type::Enum { symbols, .. }) => {
+            (
+                Type::Enum {
+                    positions,
+                    has_default: false,
+                    ..
+                },
+                Type::Enum { symbols, .. },
+            ) => {
                 self.search.spend(symbols.len())?;
-                let missing =
-                    list(symbols.iter().map(String::as_str).filter(|&s| !positions.contains_key(s)));
+                let missing = list(
+                    symbols
+                        .iter()
+                        .map(String::as_str)
+                        .filter(|&s| !positions.contains_key(s)),
+                );
                 if !missing.is_empty() {
                     let message = format!("The reader's enum lacks {missing}, and has no default.");
                     self.search.report("MISSING_ENUM_SYMBOLS", "", message);
                 }
             }
-            (Type::Record { fields, .. }, Type::Record { fields: written, positions, .. }) => {
-                fields.iter().try_for_each(|field| self.field(field, written, positions))?;
+            (
+                Type::Record { fields, .. },
+                Type::Record {
+                    fields: written,
+                    positions,
+                    ..
+                },
+            ) => {
+                fields
+                    .iter()
+                    .try_for_each(|field| self.field(field, written, positions))?;
             }
             _ => {}
         }
         Ok(())
     }
 
-    fn field(&mut self, field: &'a Field, written: &[Field], positions: &Positions) -> Result<(), String> {
+    fn field(
+        &mut self,
+        field: &'a Field,
+        written: &[Field],
+        positions: &Positions,
+    ) -> Result<(), String> {
         self.search.spend(1 + field.aliases.len())?;
         let name = &field.name;
-        let names = field.aliases.iter().filter(|&alias| alias != name).chain([name]);
+        let names = field
+            .aliases
+            .iter()
+            .filter(|&alias| alias != name)
+            .chain([name]);
         let mut found = names.filter_map(|name| positions.get(name));
         let (code, reason) = match (found.next(), found.next()) {
             (Some(&at), None) => return self.compare(name, field.id, written[at].id),
-            (None, _) if defaults::is_usable(self.readers, field, &mut self.search)? => return Ok(()),
-            (None, _) if field.default.is_some() => {
-                ("READER_FIELD_MISSING_DEFAULT_VALUE", "has an invalid default, and the writer lacks it")
+            (None, _) if defaults::is_usable(self.readers, field, &mut self.search)? => {
+                return Ok(());
             }
-            (None, _) => ("READER_FIELD_MISSING_DEFAULT_VALUE", "has no default, and the writer lacks it"),
-            _ => ("NAME_MISMATCH", "matches several of the writer's fields through its aliases"),
+            (None, _) if field.default.is_some() => (
+                "READER_FIELD_MISSING_DEFAULT_VALUE",
+                "has an invalid default, and the writer lacks it",
+            ),
+            (None, _) => (
+                "READER_FIELD_MISSING_DEFAULT_VALUE",
+                "has no default, and the writer lacks it",
+            ),
+            _ => (
+                "NAME_MISMATCH",
+                "matches several of the writer's fields through its aliases",
+            ),
         };
-        self.search.report(code, name, format!("The reader's field {} {reason}.", excerpt(name)));
+        self.search.report(
+            code,
+            name,
+            format!("The reader's field {} {reason}.", excerpt(name)),
+        );
         Ok(())
     }
 
@@ -107,7 +160,11 @@ impl<'a> Comparison<'a> {
     fn mismatch(&mut self, code: &'static str, reader: Id, writer: Id) {
         let read = self.readers[reader].describe(self.readers);
         let written = self.writers[writer].describe(self.writers);
-        self.search.report(code, "", format!("The reader's {read} cannot read the writer's {written}."));
+        self.search.report(
+            code,
+            "",
+            format!("The reader's {read} cannot read the writer's {written}."),
+        );
     }
 }
 
@@ -120,9 +177,15 @@ fn matches(reader: &Type, writer: &Type) -> bool {
         | (Type::String, Type::Bytes(_))
         | (Type::Bytes(_), Type::String) => true,
         _ if reader.kind() != writer.kind() => false,
-        _ => reader.name().zip(writer.name()).is_none_or(|(read, written)| {
-            read.full.name() == written.full.name()
-                || read.aliases.binary_search_by(|alias| alias.as_str().cmp(writer.label())).is_ok()
-        }),
+        _ => reader
+            .name()
+            .zip(writer.name())
+            .is_none_or(|(read, written)| {
+                read.full.name() == written.full.name()
+                    || read
+                        .aliases
+                        .binary_search_by(|alias| alias.as_str().cmp(writer.label()))
+                        .is_ok()
+            }),
     }
 }

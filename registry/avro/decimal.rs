@@ -41,7 +41,11 @@ impl Decimal {
         let is_valid = source["logicalType"] == "decimal"
             && (scale.max(1)..=LENGTH_MAX).contains(&precision)
             && size.is_none_or(|size| size <= LENGTH_MAX);
-        is_valid.then_some(Self { precision, scale, size })
+        is_valid.then_some(Self {
+            precision,
+            scale,
+            size,
+        })
     }
 
     /// A JSON number, unless the bytes are no value of this type.
@@ -51,7 +55,11 @@ impl Decimal {
         }
         let unscaled = BigInt::from_signed_bytes_be(bytes);
         let digits = unscaled.magnitude().to_str_radix(10);
-        let sign = if unscaled.sign() == Sign::Minus { "-" } else { "" };
+        let sign = if unscaled.sign() == Sign::Minus {
+            "-"
+        } else {
+            ""
+        };
         let mut text = format!("{sign}{digits:0>width$}", width = self.scale + 1);
         if self.scale > 0 {
             text.insert(text.len() - self.scale, '.');
@@ -64,7 +72,20 @@ impl Decimal {
         let unscaled: BigInt = unscaled(number, self.scale, self.precision)?.parse().ok()?;
         let bytes = unscaled.to_signed_bytes_be();
         let padding = self.size.unwrap_or(bytes.len()).checked_sub(bytes.len())?;
-        Some([vec![if unscaled.sign() == Sign::Minus { 0xff } else { 0 }; padding], bytes].concat())
+        Some(
+            [
+                vec![
+                    if unscaled.sign() == Sign::Minus {
+                        0xff
+                    } else {
+                        0
+                    };
+                    padding
+                ],
+                bytes,
+            ]
+            .concat(),
+        )
     }
 }
 
@@ -79,8 +100,9 @@ pub fn unscaled(number: &str, scale: usize, precision: usize) -> Option<String> 
     if digits.is_empty() {
         return Some("0".into());
     }
-    let zeros =
-        i64::from(exponent.parse::<i32>().ok()?) + (scale + whole.len()) as i64 - leading.len() as i64;
+    let zeros = i64::from(exponent.parse::<i32>().ok()?) + (scale + whole.len()) as i64
+        - leading.len() as i64;
     let zeros = usize::try_from(zeros).ok()?;
-    (zeros <= precision.checked_sub(digits.len())?).then(|| [sign, digits, &"0".repeat(zeros)].concat())
+    (zeros <= precision.checked_sub(digits.len())?)
+        .then(|| [sign, digits, &"0".repeat(zeros)].concat())
 }

@@ -8,12 +8,26 @@ use std::fmt::{Debug, Write};
 
 pub(super) fn decode(schema: &Schema, bytes: &[u8]) -> Result<String, Fault> {
     // Nulls and empty records take no bytes, so a few bytes can stand for billions of them.
-    let out_max = bytes.len().saturating_mul(1024).saturating_add(SCHEMA_BYTES_MAX).min(JSON_BYTES_MAX);
-    let mut decoder = Decoder { types: &schema.types, rest: bytes, out: String::new(), out_max };
+    let out_max = bytes
+        .len()
+        .saturating_mul(1024)
+        .saturating_add(SCHEMA_BYTES_MAX)
+        .min(JSON_BYTES_MAX);
+    let mut decoder = Decoder {
+        types: &schema.types,
+        rest: bytes,
+        out: String::new(),
+        out_max,
+    };
     decoder.value(schema.root, 0)?;
     match decoder.rest.len() {
         0 => Ok(decoder.out),
-        left => Err(format!("ends after {} of the {} bytes", bytes.len() - left, bytes.len()).into()),
+        left => Err(format!(
+            "ends after {} of the {} bytes",
+            bytes.len() - left,
+            bytes.len()
+        )
+        .into()),
     }
 }
 
@@ -42,13 +56,17 @@ impl<'a> Decoder<'a> {
                 self.number(&int)
             }
             Type::Long => self.long().and_then(|long| self.number(&long)),
-            Type::Float => self.array().and_then(|bytes| self.number(&f32::from_le_bytes(bytes))),
-            Type::Double => self.array().and_then(|bytes| self.number(&f64::from_le_bytes(bytes))),
+            Type::Float => self
+                .array()
+                .and_then(|bytes| self.number(&f32::from_le_bytes(bytes))),
+            Type::Double => self
+                .array()
+                .and_then(|bytes| self.number(&f64::from_le_bytes(bytes))),
             Type::String => self.string().map(drop),
             Type::Bytes(content) => self.sized().and_then(|bytes| self.bytes(bytes, *content)),
-            Type::Fixed { size, content, .. } => {
-                self.take(*size).and_then(|bytes| self.bytes(bytes, *content))
-            }
+            Type::Fixed { size, content, .. } => self
+                .take(*size)
+                .and_then(|bytes| self.bytes(bytes, *content)),
             Type::Enum { symbols, .. } => {
                 let position = self.position(symbols.len(), "symbol")?;
                 self.out.extend(["\"", &symbols[position]]);
@@ -57,18 +75,22 @@ impl<'a> Decoder<'a> {
             Type::Record { fields, .. } => {
                 self.print("{")?;
                 for (at, field) in fields.iter().enumerate() {
-                    self.out.extend([if at == 0 { "\"" } else { ",\"" }, &field.name, "\":"]);
-                    self.value(field.id, depth + 1).map_err(|fault| fault.in_field(&field.name))?;
+                    self.out
+                        .extend([if at == 0 { "\"" } else { ",\"" }, &field.name, "\":"]);
+                    self.value(field.id, depth + 1)
+                        .map_err(|fault| fault.in_field(&field.name))?;
                 }
                 self.print("}")
             }
             Type::Array(items) => self.blocks(["[", "]"], |this, index| {
-                this.value(*items, depth + 1).map_err(|fault| fault.in_item(index))
+                this.value(*items, depth + 1)
+                    .map_err(|fault| fault.in_item(index))
             }),
             Type::Map(values) => self.blocks(["{", "}"], |this, _| {
                 let key = this.string()?;
                 this.print(":")?;
-                this.value(*values, depth + 1).map_err(|fault| fault.in_field(key))
+                this.value(*values, depth + 1)
+                    .map_err(|fault| fault.in_field(key))
             }),
             Type::Union(union) => self.union(union, depth),
         }
@@ -79,12 +101,15 @@ impl<'a> Decoder<'a> {
         let (id, start) = (union.branches[position], self.out.len());
         self.value(id, depth)?;
         let json = &self.out[start..];
-        let first_key = json.strip_prefix("{\"").and_then(|rest| rest.split('"').next());
+        let first_key = json
+            .strip_prefix("{\"")
+            .and_then(|rest| rest.split('"').next());
         let looks_labelled = first_key.is_some_and(|key| union.by_label.contains_key(key));
         if union.by_shape[Shape::of(json) as usize] == [position] && !looks_labelled {
             return Ok(());
         }
-        self.out.insert_str(start, &format!("{{\"{}\":", self.types[id].label()));
+        self.out
+            .insert_str(start, &format!("{{\"{}\":", self.types[id].label()));
         self.print("}")
     }
 
@@ -131,7 +156,9 @@ impl<'a> Decoder<'a> {
     fn bytes(&mut self, bytes: &[u8], content: Content) -> Result<(), Fault> {
         let number = match content {
             Content::Any => {
-                return self.quote(bytes.iter().map(|&byte| byte.into()), |c| !matches!(c, ' '..='~'));
+                return self.quote(bytes.iter().map(|&byte| byte.into()), |c| {
+                    !matches!(c, ' '..='~')
+                });
             }
             Content::Decimal(decimal) => decimal.print(bytes),
             Content::Numbers => None,
@@ -141,7 +168,9 @@ impl<'a> Decoder<'a> {
         }
         // The bytes of a number must not look like text.
         self.print("\"")?;
-        bytes.iter().try_for_each(|byte| self.print(&format!("\\u{byte:04x}")))?;
+        bytes
+            .iter()
+            .try_for_each(|byte| self.print(&format!("\\u{byte:04x}")))?;
         self.print("\"")
     }
 
@@ -177,7 +206,9 @@ impl<'a> Decoder<'a> {
 
     fn position(&mut self, count: usize, what: &str) -> Result<usize, Fault> {
         let long = self.long()?;
-        let position = usize::try_from(long).ok().filter(|&position| position < count);
+        let position = usize::try_from(long)
+            .ok()
+            .filter(|&position| position < count);
         position.ok_or_else(|| format!("has no {what} with the index {long}").into())
     }
 
@@ -195,14 +226,22 @@ impl<'a> Decoder<'a> {
 
     fn sized(&mut self) -> Result<&'a [u8], Fault> {
         let length = self.long()?;
-        self.take(length.try_into().map_err(|_| format!("has the invalid length {length}"))?)
+        self.take(
+            length
+                .try_into()
+                .map_err(|_| format!("has the invalid length {length}"))?,
+        )
     }
 
     fn array<const N: usize>(&mut self) -> Result<[u8; N], Fault> {
-        self.take(N).map(|bytes| std::array::from_fn(|at| bytes[at]))
+        self.take(N)
+            .map(|bytes| std::array::from_fn(|at| bytes[at]))
     }
 
     fn take(&mut self, length: usize) -> Result<&'a [u8], Fault> {
-        Ok(self.rest.split_off(..length).ok_or("needs more bytes than are left")?)
+        Ok(self
+            .rest
+            .split_off(..length)
+            .ok_or("needs more bytes than are left")?)
     }
 }

@@ -28,9 +28,13 @@ pub fn warnings(types: &[Type]) -> Vec<String> {
 
 /// Whether a reader can fill in the field.
 pub fn is_usable(types: &[Type], field: &Field, search: &mut Search) -> Result<bool, String> {
-    let Some(default) = &field.default else { return Ok(false) };
+    let Some(default) = &field.default else {
+        return Ok(false);
+    };
     search.spend(default.len() / 16)?;
-    default.parse().map_or(Ok(false), |value| fits(types, field.id, &value, search))
+    default
+        .parse()
+        .map_or(Ok(false), |value| fits(types, field.id, &value, search))
 }
 
 fn fits(types: &[Type], id: Id, value: &Value, search: &mut Search) -> Result<bool, String> {
@@ -51,14 +55,24 @@ fn fits(types: &[Type], id: Id, value: &Value, search: &mut Search) -> Result<bo
         (Type::Float | Type::Double, Value::String(name)) => {
             matches!(name.as_str(), "NaN" | "Infinity" | "-Infinity")
         }
-        (Type::Int, _) => value.as_i64().is_some_and(|long| i32::try_from(long).is_ok()),
+        (Type::Int, _) => value
+            .as_i64()
+            .is_some_and(|long| i32::try_from(long).is_ok()),
         (Type::Long, _) => value.is_i64(),
         (Type::Enum { positions, .. }, Value::String(symbol)) => positions.contains_key(symbol),
-        (Type::Array(id), Value::Array(items)) => return all(&mut items.iter().map(|item| (*id, item))),
-        (Type::Map(id), Value::Object(members)) => return all(&mut members.values().map(|it| (*id, it))),
+        (Type::Array(id), Value::Array(items)) => {
+            return all(&mut items.iter().map(|item| (*id, item)));
+        }
+        (Type::Map(id), Value::Object(members)) => {
+            return all(&mut members.values().map(|it| (*id, it)));
+        }
         (Type::Record { fields, .. }, Value::Object(members)) => {
-            let is_valid = fields.iter().all(|it| it.default.is_some() || members.contains_key(&it.name))
-                && all(&mut fields.iter().filter_map(|it| Some((it.id, members.get(&it.name)?))))?;
+            let is_valid = fields
+                .iter()
+                .all(|it| it.default.is_some() || members.contains_key(&it.name))
+                && all(&mut fields
+                    .iter()
+                    .filter_map(|it| Some((it.id, members.get(&it.name)?))))?;
             search.spend(fields.len())?;
             is_valid
         }

@@ -23,8 +23,15 @@ pub(super) struct Encoder<'a> {
 
 impl<'a> Encoder<'a> {
     pub fn new(types: &'a [Type], json_bytes: usize) -> Self {
-        let budget = json_bytes.saturating_mul(256).clamp(8 << 20, 20 * JSON_BYTES_MAX);
-        Self { types, out: Vec::new(), budget, is_in_default: false }
+        let budget = json_bytes
+            .saturating_mul(256)
+            .clamp(8 << 20, 20 * JSON_BYTES_MAX);
+        Self {
+            types,
+            out: Vec::new(),
+            budget,
+            is_in_default: false,
+        }
     }
 
     /// `json` must be valid, and have no spaces around it.
@@ -39,30 +46,57 @@ impl<'a> Encoder<'a> {
             (Type::Null, Shape::Null) => {}
             (Type::Boolean, Shape::Boolean) => self.out.push((json == "true").into()),
             (Type::Int, Shape::Number) => {
-                self.long(integer(json).filter(|&long| i32::try_from(long).is_ok()).ok_or_else(wrong)?);
+                self.long(
+                    integer(json)
+                        .filter(|&long| i32::try_from(long).is_ok())
+                        .ok_or_else(wrong)?,
+                );
             }
             (Type::Long, Shape::Number) => self.long(integer(json).ok_or_else(wrong)?),
-            (Type::Float, _) => self.out.extend(self.float::<f32>(json).ok_or_else(wrong)?.to_le_bytes()),
-            (Type::Double, _) => self.out.extend(self.float::<f64>(json).ok_or_else(wrong)?.to_le_bytes()),
+            (Type::Float, _) => self
+                .out
+                .extend(self.float::<f32>(json).ok_or_else(wrong)?.to_le_bytes()),
+            (Type::Double, _) => self
+                .out
+                .extend(self.float::<f64>(json).ok_or_else(wrong)?.to_le_bytes()),
             (Type::String, Shape::String) => self.sized(read::<String>(json)?.as_bytes()),
-            (Type::Bytes(content), _) => self.bytes(json, *content).map(|bytes| self.sized(&bytes))?,
+            (Type::Bytes(content), _) => {
+                self.bytes(json, *content).map(|bytes| self.sized(&bytes))?
+            }
             (Type::Fixed { size, content, .. }, _) => match self.bytes(json, *content)? {
                 bytes if bytes.len() == *size => self.out.extend(bytes),
-                bytes => return Err(format!("must have {size} bytes, but has {}", bytes.len()).into()),
+                bytes => {
+                    return Err(format!("must have {size} bytes, but has {}", bytes.len()).into());
+                }
             },
-            (Type::Enum { symbols, positions, .. }, Shape::String) => {
-                let unknown =
-                    || mismatch(&format!("one of {}", list(symbols.iter().map(String::as_str))), json);
+            (
+                Type::Enum {
+                    symbols, positions, ..
+                },
+                Shape::String,
+            ) => {
+                let unknown = || {
+                    mismatch(
+                        &format!("one of {}", list(symbols.iter().map(String::as_str))),
+                        json,
+                    )
+                };
                 self.long(*positions.get(&read::<String>(json)?).ok_or_else(unknown)? as i64);
             }
-            (Type::Record { fields, positions, .. }, Shape::Object) => {
+            (
+                Type::Record {
+                    fields, positions, ..
+                },
+                Shape::Object,
+            ) => {
                 self.record(fields, positions, &read(json)?, depth + 1)?;
             }
             (Type::Array(id), Shape::Array) => {
                 let items: Vec<&RawValue> = read(json)?;
                 self.begin_block(items.len());
                 for (index, item) in items.iter().enumerate() {
-                    self.value(*id, item.get(), depth + 1).map_err(|fault| fault.in_item(index))?;
+                    self.value(*id, item.get(), depth + 1)
+                        .map_err(|fault| fault.in_item(index))?;
                 }
                 self.long(0);
             }
@@ -73,7 +107,8 @@ impl<'a> Encoder<'a> {
                 self.begin_block(entries.len());
                 for (key, value) in entries {
                     self.sized(key.as_bytes());
-                    self.value(*id, value.get(), depth + 1).map_err(|fault| fault.in_field(&key))?;
+                    self.value(*id, value.get(), depth + 1)
+                        .map_err(|fault| fault.in_field(&key))?;
                 }
                 self.long(0);
             }
@@ -84,12 +119,21 @@ impl<'a> Encoder<'a> {
     }
 
     pub fn default_of(&mut self, field: &Field, depth: usize) -> Result<(), Fault> {
-        let default = field.default.as_ref().ok_or("is missing, and has no default")?;
+        let default = field
+            .default
+            .as_ref()
+            .ok_or("is missing, and has no default")?;
         let outer = std::mem::replace(&mut self.is_in_default, true);
         let result = self.value(field.id, default, depth);
         self.is_in_default = outer;
         self.spend(0)?;
-        result.map_err(|_| format!("is missing, and its default {} is invalid", excerpt(default)).into())
+        result.map_err(|_| {
+            format!(
+                "is missing, and its default {} is invalid",
+                excerpt(default)
+            )
+            .into()
+        })
     }
 
     pub fn long(&mut self, long: i64) {
@@ -107,8 +151,16 @@ impl<'a> Encoder<'a> {
     }
 
     pub fn spend(&mut self, work: usize) -> Result<(), Fault> {
-        self.budget = if self.out.len() > JSON_BYTES_MAX { 0 } else { self.budget.saturating_sub(work) };
-        if self.budget == 0 { Err("is too large or too complex to encode".into()) } else { Ok(()) }
+        self.budget = if self.out.len() > JSON_BYTES_MAX {
+            0
+        } else {
+            self.budget.saturating_sub(work)
+        };
+        if self.budget == 0 {
+            Err("is too large or too complex to encode".into())
+        } else {
+            Ok(())
+        }
     }
 
     fn record(
@@ -118,10 +170,14 @@ impl<'a> Encoder<'a> {
         members: &Members,
         depth: usize,
     ) -> Result<(), Fault> {
-        if let Some(unknown) = members.keys().find(|&key| !known.contains_key(key) && !self.is_in_default) {
+        if let Some(unknown) = members
+            .keys()
+            .find(|&key| !known.contains_key(key) && !self.is_in_default)
+        {
             let names = list(fields.iter().map(|field| field.name.as_str()));
             return Err(
-                Fault::from(format!("is an unknown field. The fields are: {names}")).in_field(unknown)
+                Fault::from(format!("is an unknown field. The fields are: {names}"))
+                    .in_field(unknown),
             );
         }
         fields.iter().try_for_each(|field| {
@@ -161,14 +217,17 @@ impl<'a> Encoder<'a> {
                 self.spend(256 + fault.path.len() + fault.reason.len())?;
                 let progress = self.out.len() - start;
                 self.out.truncate(start);
-                closest = closest.filter(|(best, _)| *best >= progress).or(Some((progress, fault)));
+                closest = closest
+                    .filter(|(best, _)| *best >= progress)
+                    .or(Some((progress, fault)));
             } else if !may_have_label {
                 return Ok(Some(()));
             } else if let Some(first) = chosen.replace(label) {
                 // Records with the same fields, such as Created and Deleted, mean different things.
-                return Err(
-                    format!("fits both {first} and {label}. Choose one, as in {{\"{first}\": …}}").into()
-                );
+                return Err(format!(
+                    "fits both {first} and {label}. Choose one, as in {{\"{first}\": …}}"
+                )
+                .into());
             }
         }
         match closest {
@@ -177,7 +236,13 @@ impl<'a> Encoder<'a> {
         }
     }
 
-    fn branch(&mut self, union: &Union, position: usize, json: &str, depth: usize) -> Result<(), Fault> {
+    fn branch(
+        &mut self,
+        union: &Union,
+        position: usize,
+        json: &str,
+        depth: usize,
+    ) -> Result<(), Fault> {
         self.long(position as i64);
         self.value(union.branches[position], json, depth)
     }
@@ -193,21 +258,36 @@ impl<'a> Encoder<'a> {
 
     fn bytes(&mut self, json: &str, content: Content) -> Result<Vec<u8>, Fault> {
         match (content, Shape::of(json)) {
-            (Content::Decimal(decimal @ Decimal { precision, scale, .. }), Shape::Number) => {
+            (
+                Content::Decimal(
+                    decimal @ Decimal {
+                        precision, scale, ..
+                    },
+                ),
+                Shape::Number,
+            ) => {
                 self.spend(precision)?;
                 let whole = precision - scale;
-                let expected =
-                    || format!("a decimal of at most {whole} digits before the point and {scale} after it");
-                decimal.bytes(json).ok_or_else(|| mismatch(&expected(), json))
+                let expected = || {
+                    format!(
+                        "a decimal of at most {whole} digits before the point and {scale} after it"
+                    )
+                };
+                decimal
+                    .bytes(json)
+                    .ok_or_else(|| mismatch(&expected(), json))
             }
             // In Avro's JSON encoding, "12.5" would be the four bytes of a very different number.
-            (Content::Decimal(_), Shape::String) if is_text(json) => {
-                Err(mismatch("a number without quotes, or its bytes as \\u00XX escapes", json))
-            }
+            (Content::Decimal(_), Shape::String) if is_text(json) => Err(mismatch(
+                "a number without quotes, or its bytes as \\u00XX escapes",
+                json,
+            )),
             (Content::Numbers, Shape::String) if is_text(json) => {
                 Err(mismatch("bytes as \\u00XX escapes", json))
             }
-            (Content::Decimal(_), shape) if shape != Shape::String => Err(mismatch("a decimal number", json)),
+            (Content::Decimal(_), shape) if shape != Shape::String => {
+                Err(mismatch("a decimal number", json))
+            }
             _ => read::<String>(json)
                 .ok()
                 .and_then(|text| text.chars().map(|c| u8::try_from(c).ok()).collect())
@@ -228,18 +308,26 @@ fn read<'a, T: Deserialize<'a>>(json: &'a str) -> Result<T, Fault> {
 }
 
 fn integer(json: &str) -> Option<i64> {
-    json.parse().ok().or_else(|| unscaled(json, 0, 19)?.parse().ok())
+    json.parse()
+        .ok()
+        .or_else(|| unscaled(json, 0, 19)?.parse().ok())
 }
 
 /// Whether a string could be meant as text. It is not if all of it is escaped, if it has a control character besides
 /// white space, or if it has only accented letters, which are the bytes of small negative numbers.
 fn is_text(json: &str) -> bool {
-    let Ok(text) = read::<String>(json) else { return false };
+    let Ok(text) = read::<String>(json) else {
+        return false;
+    };
     json.len() != 2 + text.chars().count().saturating_mul("\\u0000".len())
         && !text.contains(|c: char| c.is_control() && !c.is_whitespace())
         && !text.chars().all(|c| matches!(c, 'À'..='ÿ'))
 }
 
 fn mismatch(expected: &str, json: &str) -> Fault {
-    format!("must be {expected}, but is {}", excerpt(json).replace(char::is_control, " ")).into()
+    format!(
+        "must be {expected}, but is {}",
+        excerpt(json).replace(char::is_control, " ")
+    )
+    .into()
 }

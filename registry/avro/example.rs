@@ -11,7 +11,11 @@ use crate::format::DEPTH_MAX;
 const DETAILED_VALUES_MAX: usize = 500;
 
 pub fn example(schema: &Schema) -> Option<String> {
-    let mut example = Example { encoder: Encoder::new(&schema.types, 0), open: Vec::new(), values: 0 };
+    let mut example = Example {
+        encoder: Encoder::new(&schema.types, 0),
+        open: Vec::new(),
+        values: 0,
+    };
     example.value(schema.root)?;
     decode(schema, &example.encoder.out).ok()
 }
@@ -66,15 +70,20 @@ impl Example<'_> {
             }
             Type::Union(union) => {
                 let null = union.by_label.get("null").copied();
-                let count = if is_detailed || null.is_none() { union.branches.len() } else { 0 };
-                return (0..count).filter(|&position| Some(position) != null).chain(null).find_map(
-                    |position| {
+                let count = if is_detailed || null.is_none() {
+                    union.branches.len()
+                } else {
+                    0
+                };
+                return (0..count)
+                    .filter(|&position| Some(position) != null)
+                    .chain(null)
+                    .find_map(|position| {
                         self.attempt(|this| {
                             this.encoder.long(position as i64);
                             this.value(union.branches[position])
                         })
-                    },
-                );
+                    });
             }
             _ => 1,
         };

@@ -58,7 +58,9 @@ impl Format for Schema {
     fn encode(&self, json: &str, payload: Payload) -> Result<Vec<u8>, String> {
         text::check(json, "value")?;
         let mut encoder = encode::Encoder::new(&self.types, json.len());
-        encoder.value(self.root, json.trim(), 0).map_err(|fault| fault.sentence(self))?;
+        encoder
+            .value(self.root, json.trim(), 0)
+            .map_err(|fault| fault.sentence(self))?;
         if self.omits_length(payload) {
             let last = encoder.out.iter().take_while(|&&byte| byte >= 0x80).count();
             encoder.out.drain(..=last);
@@ -84,7 +86,9 @@ impl Schema {
 
     /// The first part of paths. It is empty for a type without a name.
     fn name(&self) -> &str {
-        self.types[self.root].name().map_or("", |name| name.full.name())
+        self.types[self.root]
+            .name()
+            .map_or("", |name| name.full.name())
     }
 }
 
@@ -96,25 +100,42 @@ struct Fault {
 
 impl<T: Into<String>> From<T> for Fault {
     fn from(reason: T) -> Self {
-        Self { path: String::new(), reason: reason.into() }
+        Self {
+            path: String::new(),
+            reason: reason.into(),
+        }
     }
 }
 
 impl Fault {
     fn in_field(self, name: &str) -> Self {
-        Self { path: format!(".{}{}", text::excerpt(name).escape_debug(), self.path), ..self }
+        Self {
+            path: format!(".{}{}", text::excerpt(name).escape_debug(), self.path),
+            ..self
+        }
     }
 
     fn in_item(self, index: usize) -> Self {
-        Self { path: format!("[{index}]{}", self.path), ..self }
+        Self {
+            path: format!("[{index}]{}", self.path),
+            ..self
+        }
     }
 
     fn too_deep() -> Self {
-        format!("is nested more than {} levels deep", crate::format::DEPTH_MAX).into()
+        format!(
+            "is nested more than {} levels deep",
+            crate::format::DEPTH_MAX
+        )
+        .into()
     }
 
     fn sentence(self, schema: &Schema) -> String {
-        let name = if schema.name().is_empty() { "The value" } else { schema.name() };
+        let name = if schema.name().is_empty() {
+            "The value"
+        } else {
+            schema.name()
+        };
         format!("{name}{} {}.", self.path, self.reason)
     }
 }

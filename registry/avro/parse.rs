@@ -28,8 +28,8 @@ pub fn parse(text: &str, imports: &[Import]) -> Result<Schema, String> {
     // As fields of one record, the schemas are parsed in order. `parse_list` takes the order of a hash map.
     let mut all = json!({ "type": "record", "name": "tabmq.Schemas" });
     all["fields"] = fields.into();
-    let all =
-        Parsed::parse(all).map_err(|e| format!("{}.", excerpt(&e.to_string()).trim_end_matches('.')))?;
+    let all = Parsed::parse(all)
+        .map_err(|e| format!("{}.", excerpt(&e.to_string()).trim_end_matches('.')))?;
     let mut graph = Graph::default();
     let mut root = 0;
     if let Parsed::Record(all) = &all {
@@ -39,9 +39,18 @@ pub fn parse(text: &str, imports: &[Import]) -> Result<Schema, String> {
     }
     let source = &sources[imports.len()];
     let is_primitive = source.is_string() && graph.types[root].name().is_none();
-    let text = if is_primitive { source.to_string() } else { compact };
+    let text = if is_primitive {
+        source.to_string()
+    } else {
+        compact
+    };
     let types = graph.types;
-    Ok(Schema { text, identity: identity(sources), types, root })
+    Ok(Schema {
+        text,
+        identity: identity(sources),
+        types,
+        root,
+    })
 }
 
 #[derive(Default)]
@@ -60,7 +69,10 @@ impl<'a> Graph<'a> {
                 None => self.named.insert(name.as_ref(), (self.types.len(), source)),
             };
         }
-        let name = |full: &apache_avro::schema::Name| Name { full: full.clone(), aliases: aliases(source) };
+        let name = |full: &apache_avro::schema::Name| Name {
+            full: full.clone(),
+            aliases: aliases(source),
+        };
         let added = match parsed {
             Parsed::Null => Type::Null,
             Parsed::Boolean => Type::Boolean,
@@ -75,13 +87,22 @@ impl<'a> Graph<'a> {
             }
             Parsed::Fixed(fixed) => {
                 let content = Content::of(source, Some(fixed.size));
-                Type::Fixed { name: name(&fixed.name), size: fixed.size, content }
+                Type::Fixed {
+                    name: name(&fixed.name),
+                    size: fixed.size,
+                    content,
+                }
             }
             Parsed::Enum(parsed) => {
                 let mut positions = Positions::new();
                 positions.extend(parsed.symbols.iter().cloned().zip(0..));
                 let (symbols, has_default) = (parsed.symbols.clone(), parsed.default.is_some());
-                Type::Enum { name: name(&parsed.name), symbols, positions, has_default }
+                Type::Enum {
+                    name: name(&parsed.name),
+                    symbols,
+                    positions,
+                    has_default,
+                }
             }
             Parsed::Record(record) => Type::Record {
                 name: name(&record.name),
@@ -92,11 +113,17 @@ impl<'a> Graph<'a> {
             Parsed::Map(map) => Type::Map(self.add(&map.types, &source["values"])?),
             Parsed::Union(union) => {
                 let branches = union.variants().iter().enumerate();
-                let branches: Result<_, _> =
-                    branches.map(|(at, branch)| self.add(branch, &source[at])).collect();
+                let branches: Result<_, _> = branches
+                    .map(|(at, branch)| self.add(branch, &source[at]))
+                    .collect();
                 Type::Union(Union::new(branches?, &self.types)?)
             }
-            _ => return Err(format!("The type {} is not defined.", excerpt(&source.to_string()))),
+            _ => {
+                return Err(format!(
+                    "The type {} is not defined.",
+                    excerpt(&source.to_string())
+                ));
+            }
         };
         let added_id = self.types.len();
         self.types.push(added);
@@ -107,7 +134,12 @@ impl<'a> Graph<'a> {
                 let id = self.add(&field.schema, &source["type"])?;
                 let default = source.get("default").map(Value::to_string);
                 if let Type::Record { fields, .. } = &mut self.types[added_id] {
-                    fields.push(Field { name: field.name.clone(), aliases: aliases(source), id, default });
+                    fields.push(Field {
+                        name: field.name.clone(),
+                        aliases: aliases(source),
+                        id,
+                        default,
+                    });
                 }
             }
         }
@@ -116,7 +148,13 @@ impl<'a> Graph<'a> {
 }
 
 fn aliases(source: &Value) -> Vec<String> {
-    source["aliases"].as_array().into_iter().flatten().filter_map(Value::as_str).map(Into::into).collect()
+    source["aliases"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str)
+        .map(Into::into)
+        .collect()
 }
 
 /// Java accepts the letters of every script. Before 1.12 it accepted any namespace, and many have hyphens.
@@ -133,7 +171,11 @@ impl JavaNames {
     fn check(name: &str, error: fn(String) -> Details) -> AvroResult<()> {
         let is_valid = name.starts_with(|c: char| c.is_alphabetic() || c == '_')
             && name.chars().all(|c| c.is_alphanumeric() || c == '_');
-        if is_valid { Ok(()) } else { Err(error(format!("{name:?}")).into()) }
+        if is_valid {
+            Ok(())
+        } else {
+            Err(error(format!("{name:?}")).into())
+        }
     }
 }
 

@@ -27,7 +27,11 @@ pub struct Mark {
 impl<'a> Search<'a> {
     pub fn spend(&mut self, steps: usize) -> Result<(), String> {
         self.steps = self.steps.saturating_add(steps);
-        if self.steps > STEPS_MAX { Err("The schemas are too complex to compare.".into()) } else { Ok(()) }
+        if self.steps > STEPS_MAX {
+            Err("The schemas are too complex to compare.".into())
+        } else {
+            Ok(())
+        }
     }
 
     /// Whether these types still need to be compared.
@@ -63,18 +67,30 @@ impl<'a> Search<'a> {
             return;
         }
         let mut path = String::new();
-        for &name in self.path.iter().chain([&field]).filter(|name| !name.is_empty()) {
+        for &name in self
+            .path
+            .iter()
+            .chain([&field])
+            .filter(|name| !name.is_empty())
+        {
             if !path.is_empty() && name != "[]" {
                 path.push('.');
             }
             path += &excerpt(name);
         }
         self.steps += self.path.len();
-        self.problems.push(Problem { code, path, message });
+        self.problems.push(Problem {
+            code,
+            path,
+            message,
+        });
     }
 
     pub fn mark(&self) -> Mark {
-        Mark { problems: self.problems.len(), trail: self.trail.len() }
+        Mark {
+            problems: self.problems.len(),
+            trail: self.trail.len(),
+        }
     }
 
     /// Takes the problems since `mark`. If there are any, it forgets what was assumed to be compatible since then.

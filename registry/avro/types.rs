@@ -18,9 +18,22 @@ pub enum Type {
     Double,
     String,
     Bytes(Content),
-    Fixed { name: Name, size: usize, content: Content },
-    Enum { name: Name, symbols: Vec<String>, positions: Positions, has_default: bool },
-    Record { name: Name, fields: Vec<Field>, positions: Positions },
+    Fixed {
+        name: Name,
+        size: usize,
+        content: Content,
+    },
+    Enum {
+        name: Name,
+        symbols: Vec<String>,
+        positions: Positions,
+        has_default: bool,
+    },
+    Record {
+        name: Name,
+        fields: Vec<Field>,
+        positions: Positions,
+    },
     Array(Id),
     Map(Id),
     Union(Union),
@@ -75,7 +88,9 @@ impl Shape {
 impl Type {
     pub fn name(&self) -> Option<&Name> {
         match self {
-            Self::Fixed { name, .. } | Self::Enum { name, .. } | Self::Record { name, .. } => Some(name),
+            Self::Fixed { name, .. } | Self::Enum { name, .. } | Self::Record { name, .. } => {
+                Some(name)
+            }
             _ => None,
         }
     }
@@ -107,7 +122,10 @@ impl Type {
     /// The type, for an error message.
     pub fn describe(&self, types: &[Type]) -> String {
         match self {
-            Self::Union(union) => format!("[{}]", list(union.branches.iter().map(|&id| types[id].label()))),
+            Self::Union(union) => format!(
+                "[{}]",
+                list(union.branches.iter().map(|&id| types[id].label()))
+            ),
             _ if self.name().is_some() => format!("{} {}", self.kind(), self.label()),
             _ => self.kind().into(),
         }
@@ -119,9 +137,11 @@ impl Type {
             Self::Null => (Shape::Null, 0),
             Self::Boolean => (Shape::Boolean, 0),
             Self::Int | Self::Long => (Shape::Number, 0),
-            Self::Bytes(Content::Decimal(_)) | Self::Fixed { content: Content::Decimal(_), .. } => {
-                (Shape::Number, 1)
-            }
+            Self::Bytes(Content::Decimal(_))
+            | Self::Fixed {
+                content: Content::Decimal(_),
+                ..
+            } => (Shape::Number, 1),
             Self::Double => (Shape::Number, 2),
             Self::Float => (Shape::Number, 3),
             Self::String | Self::Enum { .. } => (Shape::String, 0),
@@ -140,8 +160,15 @@ impl Union {
                 if branch.shape().1 != rank {
                     continue;
                 }
-                if union.by_label.insert(branch.label().into(), position).is_some() {
-                    return Err(format!("A union has two branches with the name {}.", branch.label()));
+                if union
+                    .by_label
+                    .insert(branch.label().into(), position)
+                    .is_some()
+                {
+                    return Err(format!(
+                        "A union has two branches with the name {}.",
+                        branch.label()
+                    ));
                 }
                 union.by_shape[branch.shape().0 as usize].push(position);
             }

@@ -11,29 +11,93 @@ use std::cmp::Ordering::{self, Equal, Greater, Less};
 const BOUNDS: [[&str; 4]; 13] = [
     ["minimum", "number", "MINIMUM_ADDED", "MINIMUM_INCREASED"],
     ["maximum", "number", "MAXIMUM_ADDED", "MAXIMUM_DECREASED"],
-    ["exclusiveMinimum", "number", "EXCLUSIVE_MINIMUM_ADDED", "EXCLUSIVE_MINIMUM_INCREASED"],
-    ["exclusiveMaximum", "number", "EXCLUSIVE_MAXIMUM_ADDED", "EXCLUSIVE_MAXIMUM_DECREASED"],
-    ["multipleOf", "number", "MULTIPLE_OF_ADDED", "MULTIPLE_OF_CHANGED"],
-    ["minLength", "string", "MIN_LENGTH_ADDED", "MIN_LENGTH_INCREASED"],
-    ["maxLength", "string", "MAX_LENGTH_ADDED", "MAX_LENGTH_DECREASED"],
+    [
+        "exclusiveMinimum",
+        "number",
+        "EXCLUSIVE_MINIMUM_ADDED",
+        "EXCLUSIVE_MINIMUM_INCREASED",
+    ],
+    [
+        "exclusiveMaximum",
+        "number",
+        "EXCLUSIVE_MAXIMUM_ADDED",
+        "EXCLUSIVE_MAXIMUM_DECREASED",
+    ],
+    [
+        "multipleOf",
+        "number",
+        "MULTIPLE_OF_ADDED",
+        "MULTIPLE_OF_CHANGED",
+    ],
+    [
+        "minLength",
+        "string",
+        "MIN_LENGTH_ADDED",
+        "MIN_LENGTH_INCREASED",
+    ],
+    [
+        "maxLength",
+        "string",
+        "MAX_LENGTH_ADDED",
+        "MAX_LENGTH_DECREASED",
+    ],
     ["pattern", "string", "PATTERN_ADDED", "PATTERN_CHANGED"],
-    ["minItems", "array", "MIN_ITEMS_ADDED", "MIN_ITEMS_INCREASED"],
-    ["maxItems", "array", "MAX_ITEMS_ADDED", "MAX_ITEMS_DECREASED"],
-    ["uniqueItems", "array", "UNIQUE_ITEMS_ADDED", "UNIQUE_ITEMS_ADDED"],
-    ["minProperties", "object", "MIN_PROPERTIES_ADDED", "MIN_PROPERTIES_INCREASED"],
-    ["maxProperties", "object", "MAX_PROPERTIES_ADDED", "MAX_PROPERTIES_DECREASED"],
+    [
+        "minItems",
+        "array",
+        "MIN_ITEMS_ADDED",
+        "MIN_ITEMS_INCREASED",
+    ],
+    [
+        "maxItems",
+        "array",
+        "MAX_ITEMS_ADDED",
+        "MAX_ITEMS_DECREASED",
+    ],
+    [
+        "uniqueItems",
+        "array",
+        "UNIQUE_ITEMS_ADDED",
+        "UNIQUE_ITEMS_ADDED",
+    ],
+    [
+        "minProperties",
+        "object",
+        "MIN_PROPERTIES_ADDED",
+        "MIN_PROPERTIES_INCREASED",
+    ],
+    [
+        "maxProperties",
+        "object",
+        "MAX_PROPERTIES_ADDED",
+        "MAX_PROPERTIES_DECREASED",
+    ],
 ];
 
 pub fn compare(reader: &Node, case: &Case, search: &mut Search) {
-    let kind = if case.kind == "integer" { "number" } else { case.kind };
+    let kind = if case.kind == "integer" {
+        "number"
+    } else {
+        case.kind
+    };
     for [keyword, applies_to, added, tightened] in BOUNDS {
-        let Some(bound) = reader.plain.get(keyword).filter(|_| kind == applies_to) else { continue };
-        let written = |key: &'static str| case.parts.iter().filter_map(move |part| part.plain.get(key));
-        let has = |key, orders: &[Ordering]| written(key).any(|other| orders.contains(&order(other, bound)));
+        let Some(bound) = reader.plain.get(keyword).filter(|_| kind == applies_to) else {
+            continue;
+        };
+        let written = |key: &'static str| {
+            case.parts
+                .iter()
+                .filter_map(move |part| part.plain.get(key))
+        };
+        let has = |key, orders: &[Ordering]| {
+            written(key).any(|other| orders.contains(&order(other, bound)))
+        };
         let holds = match keyword {
             "pattern" | "uniqueItems" => written(keyword).any(|other| other == bound),
             "multipleOf" => written(keyword).any(|other| is_multiple(other, bound)),
-            "minimum" => has(keyword, &[Greater, Equal]) || has("exclusiveMinimum", &[Greater, Equal]),
+            "minimum" => {
+                has(keyword, &[Greater, Equal]) || has("exclusiveMinimum", &[Greater, Equal])
+            }
             "maximum" => has(keyword, &[Less, Equal]) || has("exclusiveMaximum", &[Less, Equal]),
             "exclusiveMinimum" => has(keyword, &[Greater, Equal]) || has("minimum", &[Greater]),
             "exclusiveMaximum" => has(keyword, &[Less, Equal]) || has("maximum", &[Less]),

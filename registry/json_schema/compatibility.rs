@@ -12,16 +12,23 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// A reader's group of these keywords is compatible only if the writer has the same.
-const OPAQUE: [&[&str]; 4] =
-    [&["not"], &["if", "then", "else"], &["contains", "minContains", "maxContains"], &["$ref"]];
+const OPAQUE: [&[&str]; 4] = [
+    &["not"],
+    &["if", "then", "else"],
+    &["contains", "minContains", "maxContains"],
+    &["$ref"],
+];
 /// These depend on all their siblings, so none of those may change.
 const UNEVALUATED: [&str; 2] = ["unevaluatedProperties", "unevaluatedItems"];
 /// The targets of these are not known.
 const DYNAMIC: [&str; 2] = ["$dynamicRef", "$recursiveRef"];
 
 pub fn problems(reader: &Schema, writer: &Schema) -> Result<Vec<Problem>, String> {
-    let mut comparison =
-        Comparison { readers: &reader.nodes, writers: &writer.nodes, search: Search::default() };
+    let mut comparison = Comparison {
+        readers: &reader.nodes,
+        writers: &writer.nodes,
+        search: Search::default(),
+    };
     comparison.compare("$", reader.root, &[writer.root])?;
     Ok(comparison.search.problems)
 }
@@ -56,13 +63,18 @@ impl<'a> Comparison<'a> {
     fn split(&mut self, reader: Id, writers: &[Id]) -> Result<(), String> {
         let known = self.search.problems.len();
         // The parts that are chosen, and the lists from each of which one more must be chosen.
-        let mut pending = vec![(Vec::new(), Vec::from_iter(writers.iter().map(|&id| vec![id])))];
+        let mut pending = vec![(
+            Vec::new(),
+            Vec::from_iter(writers.iter().map(|&id| vec![id])),
+        )];
         while let Some((ids, mut choices)) = pending.pop() {
             if let Some(choice) = choices.pop() {
                 for &id in choice.iter().rev() {
-                    let (node, mut ids, mut choices) = (&self.writers[id], ids.clone(), choices.clone());
-                    self.search
-                        .spend(1 + node.cost + ids.len() + choices.iter().map(Vec::len).sum::<usize>())?;
+                    let (node, mut ids, mut choices) =
+                        (&self.writers[id], ids.clone(), choices.clone());
+                    self.search.spend(
+                        1 + node.cost + ids.len() + choices.iter().map(Vec::len).sum::<usize>(),
+                    )?;
                     if let Err(at) = ids.binary_search(&id) {
                         ids.insert(at, id);
                         choices.extend(node.all("allOf").map(|(_, id)| vec![id]));
@@ -75,13 +87,24 @@ impl<'a> Comparison<'a> {
             }
             let parts = Vec::from_iter(ids.iter().map(|&id| &self.writers[id]));
             let cases = match parts.iter().find_map(|part| part.values.as_ref()) {
-                Some(values) => values.iter().map(|value| (type_of(value.1), Some(value))).collect(),
+                Some(values) => values
+                    .iter()
+                    .map(|value| (type_of(value.1), Some(value)))
+                    .collect(),
                 None => TYPES.map(|kind| (kind, None)).to_vec(),
             };
             for (kind, value) in cases {
                 self.search.spend(parts.len())?;
-                let case = Case { ids: &ids, parts: &parts, kind, value };
-                if parts.iter().all(|part| part.allows(kind) && case.is_listed_by(part)) {
+                let case = Case {
+                    ids: &ids,
+                    parts: &parts,
+                    kind,
+                    value,
+                };
+                if parts
+                    .iter()
+                    .all(|part| part.allows(kind) && case.is_listed_by(part))
+                {
                     self.cover(reader, &case)?;
                 }
                 if self.search.problems.len() > known {
@@ -95,14 +118,32 @@ impl<'a> Comparison<'a> {
     fn cover(&mut self, id: Id, case: &Case<'a, '_>) -> Result<(), String> {
         let reader = &self.readers[id];
         self.search.enter("")?;
-        self.search.spend(case.parts.iter().fold(reader.cost, |sum, part| sum + 1 + part.cost))?;
+        self.search.spend(
+            case.parts
+                .iter()
+                .fold(reader.cost, |sum, part| sum + 1 + part.cost),
+        )?;
         if !reader.allows(case.kind) {
-            let is_narrowed =
-                TYPES.iter().any(|k| reader.allows(k) && case.parts.iter().all(|p| p.allows(k)));
-            let message = format!("The writer allows the type {}, but the reader does not.", case.kind);
-            self.search.report(if is_narrowed { "TYPE_NARROWED" } else { "TYPE_CHANGED" }, "", message);
+            let is_narrowed = TYPES
+                .iter()
+                .any(|k| reader.allows(k) && case.parts.iter().all(|p| p.allows(k)));
+            let message = format!(
+                "The writer allows the type {}, but the reader does not.",
+                case.kind
+            );
+            self.search.report(
+                if is_narrowed {
+                    "TYPE_NARROWED"
+                } else {
+                    "TYPE_CHANGED"
+                },
+                "",
+                message,
+            );
         } else if !case.is_listed_by(reader) {
-            let value = case.value.map_or_else(|| format!("any {}", case.kind), |(json, _)| excerpt(json));
+            let value = case
+                .value
+                .map_or_else(|| format!("any {}", case.kind), |(json, _)| excerpt(json));
             let message = format!("The writer allows {value}, but the reader's enum does not.");
             self.search.report("ENUM_ARRAY_NARROWED", "", message);
         } else if case.value.is_some() || !self.is_among(id, case.ids)? {
@@ -112,8 +153,12 @@ impl<'a> Comparison<'a> {
                 "array" => self.array(reader, case.parts)?,
                 _ => {}
             }
-            reader.all("allOf").try_for_each(|(_, part)| self.cover(part, case))?;
-            UNIONS.iter().try_for_each(|union| self.union(reader, union, case))?;
+            reader
+                .all("allOf")
+                .try_for_each(|(_, part)| self.cover(part, case))?;
+            UNIONS
+                .iter()
+                .try_for_each(|union| self.union(reader, union, case))?;
             self.opaque(reader, case)?;
         }
         self.search.leave();
@@ -125,7 +170,12 @@ impl<'a> Comparison<'a> {
             return Ok(());
         }
         // Most branches are unchanged, which is cheap to see, unless it is repeated for each value of an enum.
-        if case.parts.iter().filter_map(|part| part.values.as_ref()).all(|values| values.len() == 1) {
+        if case
+            .parts
+            .iter()
+            .filter_map(|part| part.values.as_ref())
+            .all(|values| values.len() == 1)
+        {
             for (_, branch) in reader.all(keyword) {
                 if self.is_among(branch, case.ids)? {
                     return Ok(());
@@ -136,7 +186,11 @@ impl<'a> Comparison<'a> {
         // The branch that was meant probably has the right type, and the fewest problems.
         let distance = |problems: &[Problem]| {
             let depth = problems[0].path.matches(['.', '[']).count();
-            (std::cmp::Reverse(depth), problems.len(), problems[0].code.starts_with("TYPE"))
+            (
+                std::cmp::Reverse(depth),
+                problems.len(),
+                problems[0].code.starts_with("TYPE"),
+            )
         };
         for (_, branch) in reader.all(keyword) {
             let mark = self.search.mark();
@@ -154,14 +208,20 @@ impl<'a> Comparison<'a> {
     }
 
     fn opaque(&mut self, reader: &Node, case: &Case) -> Result<(), String> {
-        let mut changed =
-            Vec::from_iter(UNEVALUATED.into_iter().chain(DYNAMIC).filter(|key| reader.has(key)));
+        let mut changed = Vec::from_iter(
+            UNEVALUATED
+                .into_iter()
+                .chain(DYNAMIC)
+                .filter(|key| reader.has(key)),
+        );
         'groups: for group in OPAQUE.into_iter().filter(|group| reader.has(group[0])) {
             for part in case.parts {
                 let is_alike = |&key: &&str| {
                     reader.has(key) == part.has(key) && reader.plain.get(key) == part.plain.get(key)
                 };
-                let pairs = group.iter().filter_map(|key| reader.child(key, "").zip(part.child(key, "")));
+                let pairs = group
+                    .iter()
+                    .filter_map(|key| reader.child(key, "").zip(part.child(key, "")));
                 if group.iter().all(is_alike) && self.are_equal(pairs.collect())? {
                     continue 'groups;
                 }
@@ -178,7 +238,9 @@ impl<'a> Comparison<'a> {
     }
 
     fn is_among(&mut self, reader: Id, writers: &[Id]) -> Result<bool, String> {
-        writers.iter().try_fold(false, |found, &writer| Ok(found || self.are_equal(vec![(reader, writer)])?))
+        writers.iter().try_fold(false, |found, &writer| {
+            Ok(found || self.are_equal(vec![(reader, writer)])?)
+        })
     }
 
     /// Whether each reader has the same constraints as its writer, through all references.
@@ -189,10 +251,19 @@ impl<'a> Comparison<'a> {
                 continue;
             }
             let (reader, writer) = (&self.readers[pair.0], &self.writers[pair.1]);
-            self.search.spend(1 + reader.cost + reader.values.as_ref().map_or(0, |values| values.len()))?;
-            if (reader.excluded, &reader.values, &reader.required, &reader.plain)
-                != (writer.excluded, &writer.values, &writer.required, &writer.plain)
-                || !reader.children.keys().eq(writer.children.keys())
+            self.search
+                .spend(1 + reader.cost + reader.values.as_ref().map_or(0, |values| values.len()))?;
+            if (
+                reader.excluded,
+                &reader.values,
+                &reader.required,
+                &reader.plain,
+            ) != (
+                writer.excluded,
+                &writer.values,
+                &writer.required,
+                &writer.plain,
+            ) || !reader.children.keys().eq(writer.children.keys())
                 || DYNAMIC.iter().any(|key| reader.has(key))
             {
                 return Ok(false);
@@ -211,11 +282,13 @@ impl<'a> Comparison<'a> {
 impl Case<'_, '_> {
     /// Whether the node has no enum, or one with all values of this case.
     fn is_listed_by(&self, node: &Node) -> bool {
-        node.values.as_ref().is_none_or(|values| match (self.value, self.kind) {
-            (Some((json, _)), _) => values.contains_key(json),
-            (None, "null") => values.contains_key("null"),
-            (None, "boolean") => values.contains_key("true") && values.contains_key("false"),
-            _ => false,
-        })
+        node.values
+            .as_ref()
+            .is_none_or(|values| match (self.value, self.kind) {
+                (Some((json, _)), _) => values.contains_key(json),
+                (None, "null") => values.contains_key("null"),
+                (None, "boolean") => values.contains_key("true") && values.contains_key("false"),
+                _ => false,
+            })
     }
 }

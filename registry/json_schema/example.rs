@@ -8,8 +8,14 @@ const BYTES_MAX: usize = 32 << 10;
 const LEVELS_MAX: usize = 20;
 
 pub fn example(schema: &Schema) -> String {
-    let json = Example { nodes: &schema.nodes, open: Vec::new(), bytes: 0 }.value(schema.root);
-    json.and_then(|json| compact(&json, "value").ok()).unwrap_or_else(|| "{}".into())
+    let json = Example {
+        nodes: &schema.nodes,
+        open: Vec::new(),
+        bytes: 0,
+    }
+    .value(schema.root);
+    json.and_then(|json| compact(&json, "value").ok())
+        .unwrap_or_else(|| "{}".into())
 }
 
 struct Example<'a> {
@@ -32,7 +38,11 @@ impl Example<'_> {
     }
 
     fn write(&mut self, node: &Node) -> Option<String> {
-        if let Some(json) = node.default.as_ref().or_else(|| node.values.as_ref()?.keys().next()) {
+        if let Some(json) = node
+            .default
+            .as_ref()
+            .or_else(|| node.values.as_ref()?.keys().next())
+        {
             self.bytes += json.len();
             return Some(json.clone());
         }
@@ -41,12 +51,18 @@ impl Example<'_> {
             "object" => return self.object(node),
             "array" => {
                 let items = node.all("prefixItems").chain(node.all("items"));
-                format!("[{}]", Vec::from_iter(items.map_while(|(_, id)| self.value(id))).join(","))
+                format!(
+                    "[{}]",
+                    Vec::from_iter(items.map_while(|(_, id)| self.value(id))).join(",")
+                )
             }
             "string" => "\"\"".into(),
             "boolean" => "false".into(),
             "null" => "null".into(),
-            _ => node.plain.get("minimum").map_or("0".into(), ToString::to_string),
+            _ => node
+                .plain
+                .get("minimum")
+                .map_or("0".into(), ToString::to_string),
         })
     }
 
@@ -54,7 +70,9 @@ impl Example<'_> {
     fn object(&mut self, node: &Node) -> Option<String> {
         let mut members = Vec::new();
         let choices = UNIONS.map(|union| {
-            node.all(union).take(2).min_by_key(|&(_, id)| self.nodes[id].excluded == !type_bit("null"))
+            node.all(union)
+                .take(2)
+                .min_by_key(|&(_, id)| self.nodes[id].excluded == !type_bit("null"))
         });
         for (_, id) in node.all("allOf").chain(choices.into_iter().flatten()) {
             match self.value(id)? {
@@ -65,7 +83,10 @@ impl Example<'_> {
         }
         for (name, id) in node.all("properties") {
             self.bytes += name.len();
-            members.extend(self.value(id).map(|json| format!("{}:{json}", quoted(name))));
+            members.extend(
+                self.value(id)
+                    .map(|json| format!("{}:{json}", quoted(name))),
+            );
         }
         Some(format!("{{{}}}", members.join(",")))
     }

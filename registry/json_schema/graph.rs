@@ -8,7 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 pub type Id = usize;
 
 /// Here, `number` stands only for the numbers that are not integers.
-pub const TYPES: [&str; 7] = ["object", "array", "string", "integer", "number", "boolean", "null"];
+pub const TYPES: [&str; 7] = [
+    "object", "array", "string", "integer", "number", "boolean", "null",
+];
 pub const UNIONS: [&str; 2] = ["anyOf", "oneOf"];
 
 #[derive(Default)]
@@ -46,12 +48,19 @@ impl Node {
     }
 
     pub fn all<'a>(&'a self, keyword: &str) -> impl Iterator<Item = (&'a str, Id)> + use<'a> {
-        self.children.get(keyword).into_iter().flatten().map(|(name, &id)| (name.as_str(), id))
+        self.children
+            .get(keyword)
+            .into_iter()
+            .flatten()
+            .map(|(name, &id)| (name.as_str(), id))
     }
 
     pub fn adopt(&mut self, keyword: &'static str, name: String, child: Id) {
         self.cost += 1 + name.len() / 64;
-        self.children.entry(keyword).or_default().insert(name, child);
+        self.children
+            .entry(keyword)
+            .or_default()
+            .insert(name, child);
     }
 }
 
@@ -62,7 +71,10 @@ pub fn item_name(index: usize) -> String {
 
 /// 0 for an unknown type.
 pub fn type_bit(kind: &str) -> u8 {
-    TYPES.iter().position(|&known| known == kind).map_or(0, |at| 1 << at)
+    TYPES
+        .iter()
+        .position(|&known| known == kind)
+        .map_or(0, |at| 1 << at)
 }
 
 pub fn type_of(value: &Value) -> &'static str {

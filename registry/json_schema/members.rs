@@ -8,10 +8,18 @@ use std::collections::BTreeSet;
 
 /// Confluent's codes for a member that only the reader restricts, and for one that it forbids.
 type Codes = [&'static str; 2];
-const PROPERTY: Codes =
-    ["PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL", "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL"];
-const OTHER_PROPERTIES: Codes = ["ADDITIONAL_PROPERTIES_NARROWED", "ADDITIONAL_PROPERTIES_REMOVED"];
-const ITEM: Codes = ["ITEM_ADDED_TO_OPEN_CONTENT_MODEL", "ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL"];
+const PROPERTY: Codes = [
+    "PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL",
+    "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL",
+];
+const OTHER_PROPERTIES: Codes = [
+    "ADDITIONAL_PROPERTIES_NARROWED",
+    "ADDITIONAL_PROPERTIES_REMOVED",
+];
+const ITEM: Codes = [
+    "ITEM_ADDED_TO_OPEN_CONTENT_MODEL",
+    "ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL",
+];
 const OTHER_ITEMS: Codes = ["ADDITIONAL_ITEMS_NARROWED", "ADDITIONAL_ITEMS_REMOVED"];
 
 impl<'a> Comparison<'a> {
@@ -21,7 +29,9 @@ impl<'a> Comparison<'a> {
         for node in parts.iter().chain([&reader]) {
             names.extend(node.all("properties").map(|(name, _)| name));
         }
-        names.into_iter().try_for_each(|name| self.property(name, reader, parts))?;
+        names
+            .into_iter()
+            .try_for_each(|name| self.property(name, reader, parts))?;
         self.other_properties(reader, parts)?;
         self.required(reader, parts);
         for keyword in ["propertyNames", "dependentSchemas"] {
@@ -33,7 +43,10 @@ impl<'a> Comparison<'a> {
     }
 
     pub fn array(&mut self, reader: &Node, parts: &[&Node]) -> Result<(), String> {
-        let lengths = parts.iter().chain([&reader]).map(|node| node.all("prefixItems").count());
+        let lengths = parts
+            .iter()
+            .chain([&reader])
+            .map(|node| node.all("prefixItems").count());
         let length = lengths.max().unwrap_or_default();
         for index in 0..=length {
             self.search.spend(parts.len())?;
@@ -41,16 +54,30 @@ impl<'a> Comparison<'a> {
             let item = |node: &&Node| node.child("prefixItems", &name).or(node.child("items", ""));
             if let Some(read) = item(&reader) {
                 let written = Vec::from_iter(parts.iter().filter_map(item));
-                self.member("[]", read, &written, if index < length { ITEM } else { OTHER_ITEMS })?;
+                self.member(
+                    "[]",
+                    read,
+                    &written,
+                    if index < length { ITEM } else { OTHER_ITEMS },
+                )?;
             }
         }
         Ok(())
     }
 
     /// A pattern that cannot be evaluated must do no harm, whether it matches the name or not.
-    fn property(&mut self, name: &'a str, reader: &'a Node, parts: &[&'a Node]) -> Result<(), String> {
+    fn property(
+        &mut self,
+        name: &'a str,
+        reader: &'a Node,
+        parts: &[&'a Node],
+    ) -> Result<(), String> {
         let (mut matching, mut unknown) = (BTreeSet::new(), BTreeSet::new());
-        for (pattern, _) in parts.iter().chain([&reader]).flat_map(|node| node.all("patternProperties")) {
+        for (pattern, _) in parts
+            .iter()
+            .chain([&reader])
+            .flat_map(|node| node.all("patternProperties"))
+        {
             match pattern::is_match(pattern, name, &mut self.search)? {
                 Some(true) => _ = matching.insert(pattern),
                 None => _ = unknown.insert(pattern),
@@ -64,7 +91,10 @@ impl<'a> Comparison<'a> {
             let is_chosen = |at: usize| choice >> at & 1 == 1;
             let matches = |pattern: &str| {
                 matching.contains(pattern)
-                    || unknown.iter().position(|it| *it == pattern).is_some_and(is_chosen)
+                    || unknown
+                        .iter()
+                        .position(|it| *it == pattern)
+                        .is_some_and(is_chosen)
             };
             let written = self.schemas_of(name, parts, &matches)?;
             for read in self.schemas_of(name, &[reader], &matches)? {
@@ -81,10 +111,18 @@ impl<'a> Comparison<'a> {
     fn other_properties(&mut self, reader: &'a Node, parts: &[&'a Node]) -> Result<(), String> {
         let writer = parts.iter().find(|part| part.has("additionalProperties"));
         let rest = Vec::from_iter(writer.and_then(|part| part.child("additionalProperties", "")));
-        let patterns = reader.all("patternProperties").map(|(pattern, id)| (Some(pattern), id));
-        for (pattern, read) in patterns.chain(reader.child("additionalProperties", "").map(|id| (None, id))) {
+        let patterns = reader
+            .all("patternProperties")
+            .map(|(pattern, id)| (Some(pattern), id));
+        for (pattern, read) in patterns.chain(
+            reader
+                .child("additionalProperties", "")
+                .map(|id| (None, id)),
+        ) {
             let name = pattern.unwrap_or("*");
-            let same = pattern.map_or(Vec::new(), |pattern| children(parts, "patternProperties", pattern));
+            let same = pattern.map_or(Vec::new(), |pattern| {
+                children(parts, "patternProperties", pattern)
+            });
             if !same.is_empty() {
                 self.member(name, read, &same, OTHER_PROPERTIES)?;
                 continue;
@@ -101,36 +139,59 @@ impl<'a> Comparison<'a> {
 
     fn required(&mut self, reader: &Node, parts: &[&Node]) {
         for (condition, names) in &reader.required {
-            let written =
-                parts.iter().flat_map(|part| [part.required.get(&None), part.required.get(condition)]);
+            let written = parts
+                .iter()
+                .flat_map(|part| [part.required.get(&None), part.required.get(condition)]);
             let written = Vec::from_iter(written.flatten());
-            for name in names.iter().filter(|&name| !written.iter().any(|names| names.contains(name))) {
-                let has_default =
-                    reader.child("properties", name).is_some_and(|id| self.readers[id].default.is_some());
+            for name in names
+                .iter()
+                .filter(|&name| !written.iter().any(|names| names.contains(name)))
+            {
+                let has_default = reader
+                    .child("properties", name)
+                    .is_some_and(|id| self.readers[id].default.is_some());
                 let (code, detail) = match condition {
-                    Some(other) => {
-                        ("DEPENDENCY_ARRAY_EXTENDED", format!("together with {:?}", excerpt(other)))
-                    }
+                    Some(other) => (
+                        "DEPENDENCY_ARRAY_EXTENDED",
+                        format!("together with {:?}", excerpt(other)),
+                    ),
                     None if has_default => continue,
                     None => ("REQUIRED_ATTRIBUTE_ADDED", "without a default".into()),
                 };
-                let message =
-                    format!("The reader requires {:?} {detail}, but the writer does not.", excerpt(name));
+                let message = format!(
+                    "The reader requires {:?} {detail}, but the writer does not.",
+                    excerpt(name)
+                );
                 self.search.report(code, name, message);
             }
         }
     }
 
     /// Compares a property or an item. If the content model is the cause of a problem, it says so.
-    fn member(&mut self, name: &'a str, reader: Id, writers: &[Id], codes: Codes) -> Result<(), String> {
+    fn member(
+        &mut self,
+        name: &'a str,
+        reader: Id,
+        writers: &[Id],
+        codes: Codes,
+    ) -> Result<(), String> {
         let is_open = |&id: &Id| {
             let node = &self.writers[id];
-            node.excluded == 0 && node.values.is_none() && node.children.is_empty() && node.plain.is_empty()
+            node.excluded == 0
+                && node.values.is_none()
+                && node.children.is_empty()
+                && node.plain.is_empty()
         };
         let (code, message) = if self.readers[reader].is_false() {
-            (codes[1], "The writer allows this, but the reader's closed content model does not.")
+            (
+                codes[1],
+                "The writer allows this, but the reader's closed content model does not.",
+            )
         } else if writers.iter().all(is_open) {
-            (codes[0], "The writer's open content model allows any value here, but the reader does not.")
+            (
+                codes[0],
+                "The writer's open content model allows any value here, but the reader does not.",
+            )
         } else {
             return self.compare(name, reader, writers);
         };
@@ -166,5 +227,8 @@ impl<'a> Comparison<'a> {
 }
 
 fn children(parts: &[&Node], keyword: &str, name: &str) -> Vec<Id> {
-    parts.iter().filter_map(|part| part.child(keyword, name)).collect()
+    parts
+        .iter()
+        .filter_map(|part| part.child(keyword, name))
+        .collect()
 }

@@ -37,7 +37,10 @@ impl Format for Schema {
     }
 
     fn decode(&self, bytes: &[u8], _: Payload) -> Result<String, String> {
-        text::compact(str::from_utf8(bytes).map_err(|_| "The value is not UTF-8.")?, "value")
+        text::compact(
+            str::from_utf8(bytes).map_err(|_| "The value is not UTF-8.")?,
+            "value",
+        )
     }
 
     fn encode(&self, json: &str, _: Payload) -> Result<Vec<u8>, String> {

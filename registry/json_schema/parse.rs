@@ -18,13 +18,28 @@ const MAPS: &str = "properties patternProperties dependentSchemas";
 
 pub fn parse(text: &str, imports: &[Import]) -> Result<Schema, String> {
     let (text, source) = read_schema(text)?;
-    let imported = imports.iter().map(|import| read_schema(import.text)).collect::<Result<Vec<_>, _>>()?;
+    let imported = imports
+        .iter()
+        .map(|import| read_schema(import.text))
+        .collect::<Result<Vec<_>, _>>()?;
     let mut builder = Builder::default();
-    let root = builder.add(&source, &Resource { address: "".into(), root: &source })?;
+    let root = builder.add(
+        &source,
+        &Resource {
+            address: "".into(),
+            root: &source,
+        },
+    )?;
     for (import, (_, root)) in imports.iter().zip(&imported) {
         let address = join(id_of(&source), import.name)?;
-        let resource = Resource { address: address.as_str().into(), root };
-        builder.resources.extend([(address, resource.clone()), (import.name.into(), resource.clone())]);
+        let resource = Resource {
+            address: address.as_str().into(),
+            root,
+        };
+        builder.resources.extend([
+            (address, resource.clone()),
+            (import.name.into(), resource.clone()),
+        ]);
         builder.add(root, &resource)?;
     }
     while let Some((id, reference, resource)) = builder.references.pop() {
@@ -33,7 +48,12 @@ pub fn parse(text: &str, imports: &[Import]) -> Result<Schema, String> {
     let nodes = builder.nodes;
     let mut is_checked = vec![false; nodes.len()];
     (0..nodes.len()).try_for_each(|id| check_cycles(&nodes, id, 0, &mut is_checked))?;
-    Ok(Schema { text, identity: source.to_string(), nodes, root })
+    Ok(Schema {
+        text,
+        identity: source.to_string(),
+        nodes,
+        root,
+    })
 }
 
 /// A document, or a subschema with an `$id`.
@@ -62,20 +82,35 @@ impl<'a> Builder<'a> {
         if id == NODES_MAX {
             return Err(format!("The schema has more than {NODES_MAX} subschemas."));
         }
-        self.nodes.push(Node { excluded: if *source == false { u8::MAX } else { 0 }, ..Node::default() });
+        self.nodes.push(Node {
+            excluded: if *source == false { u8::MAX } else { 0 },
+            ..Node::default()
+        });
         if source.is_boolean() {
             return Ok(id);
         }
-        let no_schema =
-            || format!("A schema must be an object or a boolean, not {}.", excerpt(&source.to_string()));
+        let no_schema = || {
+            format!(
+                "A schema must be an object or a boolean, not {}.",
+                excerpt(&source.to_string())
+            )
+        };
         let object = source.as_object().ok_or_else(no_schema)?;
         let mut resource = outer.clone();
         let (address, anchor) = split_fragment(id_of(source));
         if !address.is_empty() {
-            resource = Resource { address: join(&outer.address, address)?.into(), root: source };
-            self.resources.entry(resource.address.to_string()).or_insert(resource.clone());
+            resource = Resource {
+                address: join(&outer.address, address)?.into(),
+                root: source,
+            };
+            self.resources
+                .entry(resource.address.to_string())
+                .or_insert(resource.clone());
         }
-        let anchor = source["$anchor"].as_str().or(source["$dynamicAnchor"].as_str()).unwrap_or(anchor);
+        let anchor = source["$anchor"]
+            .as_str()
+            .or(source["$dynamicAnchor"].as_str())
+            .unwrap_or(anchor);
         if !anchor.is_empty() {
             self.anchors.insert((resource.root, anchor.into()), source);
         }
@@ -89,13 +124,21 @@ impl<'a> Builder<'a> {
                 ("exclusiveMinimum" | "exclusiveMaximum", Value::Bool(_)) => continue,
                 (key, _) => key,
             };
-            let invalid = || format!("{} is not a valid value for \"{key}\".", excerpt(&value.to_string()));
-            let among = |keywords: &'static str| keywords.split(' ').find(|&known| known == keyword);
+            let invalid = || {
+                format!(
+                    "{} is not a valid value for \"{key}\".",
+                    excerpt(&value.to_string())
+                )
+            };
+            let among =
+                |keywords: &'static str| keywords.split(' ').find(|&known| known == keyword);
             if let Some(keyword) = among(SINGLES) {
                 let child = self.add(value, &resource)?;
                 self.nodes[id].adopt(keyword, String::new(), child);
             } else if let Some(keyword) = among(LISTS) {
-                let items = value.as_array().filter(|items| !items.is_empty() || key == "items");
+                let items = value
+                    .as_array()
+                    .filter(|items| !items.is_empty() || key == "items");
                 for (index, item) in items.ok_or_else(invalid)?.iter().enumerate() {
                     let child = self.add(item, &resource)?;
                     self.nodes[id].adopt(keyword, item_name(index), child);
@@ -103,7 +146,8 @@ impl<'a> Builder<'a> {
             } else if let Some(keyword) = among(MAPS) {
                 for (name, member) in value.as_object().ok_or_else(invalid)? {
                     if keyword == "dependentSchemas" && member.is_array() {
-                        require(&mut self.nodes[id], Some(name.clone()), member).ok_or_else(invalid)?;
+                        require(&mut self.nodes[id], Some(name.clone()), member)
+                            .ok_or_else(invalid)?;
                     } else {
                         let child = self.add(member, &resource)?;
                         self.nodes[id].adopt(keyword, name.clone(), child);
@@ -114,7 +158,8 @@ impl<'a> Builder<'a> {
                     self.add(definition, &resource)?;
                 }
             } else if keyword == "$ref" {
-                self.references.push((id, value.as_str().ok_or_else(invalid)?, resource.clone()));
+                self.references
+                    .push((id, value.as_str().ok_or_else(invalid)?, resource.clone()));
             } else {
                 constrain(&mut self.nodes[id], keyword, value).ok_or_else(invalid)?;
             }
@@ -122,17 +167,30 @@ impl<'a> Builder<'a> {
         Ok(id)
     }
 
-    fn resolve(&mut self, id: Id, reference: &str, mut resource: Resource<'a>) -> Result<(), String> {
-        let missing =
-            || format!("The $ref {:?} is in neither the schema nor its references.", excerpt(reference));
+    fn resolve(
+        &mut self,
+        id: Id,
+        reference: &str,
+        mut resource: Resource<'a>,
+    ) -> Result<(), String> {
+        let missing = || {
+            format!(
+                "The $ref {:?} is in neither the schema nor its references.",
+                excerpt(reference)
+            )
+        };
         let (address, fragment) = split_fragment(reference);
         if !address.is_empty() {
             let joined = join(&resource.address, address)?;
-            match [&joined, address, reference].into_iter().find_map(|name| self.resources.get(name)) {
+            match [&joined, address, reference]
+                .into_iter()
+                .find_map(|name| self.resources.get(name))
+            {
                 Some(found) => resource = found.clone(),
                 // Nothing is downloaded, so a schema on the web is compared by its address.
                 None if address.starts_with("http://") || address.starts_with("https://") => {
-                    return constrain(&mut self.nodes[id], "$ref", &reference.into()).ok_or_else(missing);
+                    return constrain(&mut self.nodes[id], "$ref", &reference.into())
+                        .ok_or_else(missing);
                 }
                 None => return Err(missing()),
             }
@@ -154,15 +212,32 @@ fn constrain(node: &mut Node, keyword: &str, value: &Value) -> Option<()> {
             node.excluded = u8::MAX;
             for kind in value.as_array().map_or(alone, Vec::as_slice) {
                 let bit = Some(type_bit(kind.as_str()?)).filter(|&bit| bit != 0)?;
-                node.excluded &= !(bit | if kind == "number" { type_bit("integer") } else { 0 });
+                node.excluded &= !(bit
+                    | if kind == "number" {
+                        type_bit("integer")
+                    } else {
+                        0
+                    });
             }
             return Some(());
         }
         "enum" | "const" => {
-            let listed = if keyword == "enum" { value.as_array()? } else { alone };
+            let listed = if keyword == "enum" {
+                value.as_array()?
+            } else {
+                alone
+            };
             let mut values = Map::new();
-            values.extend(listed.iter().map(|value| (value.to_string(), value.clone())));
-            values.retain(|json, _| node.values.as_ref().is_none_or(|other| other.contains_key(json)));
+            values.extend(
+                listed
+                    .iter()
+                    .map(|value| (value.to_string(), value.clone())),
+            );
+            values.retain(|json, _| {
+                node.values
+                    .as_ref()
+                    .is_none_or(|other| other.contains_key(json))
+            });
             node.cost += values.keys().map(|json| json.len() / 64).sum::<usize>();
             node.values = Some(values);
             return Some(());
@@ -197,13 +272,22 @@ fn require(node: &mut Node, condition: Option<String>, names: &Value) -> Option<
 }
 
 /// A schema that contains itself for the same value has no meaning.
-fn check_cycles(nodes: &[Node], id: Id, depth: usize, is_checked: &mut [bool]) -> Result<(), String> {
+fn check_cycles(
+    nodes: &[Node],
+    id: Id,
+    depth: usize,
+    is_checked: &mut [bool],
+) -> Result<(), String> {
     if depth > DEPTH_MAX {
-        return Err(format!("A $ref leads to itself, or is nested more than {DEPTH_MAX} levels deep."));
+        return Err(format!(
+            "A $ref leads to itself, or is nested more than {DEPTH_MAX} levels deep."
+        ));
     }
     if !is_checked[id] {
         for keyword in ["allOf", "anyOf", "oneOf"] {
-            nodes[id].all(keyword).try_for_each(|(_, id)| check_cycles(nodes, id, depth + 1, is_checked))?;
+            nodes[id]
+                .all(keyword)
+                .try_for_each(|(_, id)| check_cycles(nodes, id, depth + 1, is_checked))?;
         }
         is_checked[id] = true;
     }
@@ -211,7 +295,10 @@ fn check_cycles(nodes: &[Node], id: Id, depth: usize, is_checked: &mut [bool]) -
 }
 
 fn id_of(source: &Value) -> &str {
-    source["$id"].as_str().or(source["id"].as_str()).unwrap_or_default()
+    source["$id"]
+        .as_str()
+        .or(source["id"].as_str())
+        .unwrap_or_default()
 }
 
 fn split_fragment(uri: &str) -> (&str, &str) {
@@ -231,7 +318,11 @@ fn join(base: &str, relative: &str) -> Result<String, String> {
     }
     let mut segments: Vec<_> = base.split('/').collect();
     let origin = if base.contains("://") { 3 } else { 0 };
-    segments.truncate(if relative.starts_with('/') { origin } else { origin.max(segments.len() - 1) });
+    segments.truncate(if relative.starts_with('/') {
+        origin
+    } else {
+        origin.max(segments.len() - 1)
+    });
     for segment in relative.trim_start_matches('/').split('/') {
         match segment {
             "." => {}

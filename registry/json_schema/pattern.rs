@@ -11,10 +11,18 @@ pub fn is_match(pattern: &str, name: &str, search: &mut Search) -> Result<Option
     search.spend(pattern.matches('\\').count().saturating_mul(name.len()))?;
     let mut run = |pattern: &str| -> Result<_, String> {
         search.spend(100 + pattern.len() + 20 * name.len())?;
-        Ok(RegexBuilder::new(pattern).size_limit(REGEX_BYTES_MAX).build().ok().map(|it| it.is_match(name)))
+        Ok(RegexBuilder::new(pattern)
+            .size_limit(REGEX_BYTES_MAX)
+            .build()
+            .ok()
+            .map(|it| it.is_match(name)))
     };
-    let Some(pattern) = with_listed_classes(pattern, name) else { return Ok(None) };
-    let Some(mut rest) = pattern.strip_prefix('^') else { return run(&pattern) };
+    let Some(pattern) = with_listed_classes(pattern, name) else {
+        return Ok(None);
+    };
+    let Some(mut rest) = pattern.strip_prefix('^') else {
+        return run(&pattern);
+    };
     let mut holds = true;
     'lookaheads: while let Some(inner) = rest.strip_prefix("(?!").or(rest.strip_prefix("(?=")) {
         // The lookahead ends at the first parenthesis that completes a group.
@@ -51,11 +59,17 @@ fn with_listed_classes(pattern: &str, name: &str) -> Option<String> {
             "Nd" if name.is_ascii() => char::is_numeric,
             _ => return None,
         };
-        let members = name.chars().filter(|it| contains(*it) == (escaped == Some('p')));
+        let members = name
+            .chars()
+            .filter(|it| contains(*it) == (escaped == Some('p')));
         // A class must not be empty, and a range at its end keeps a following `-` literal.
         let listed = String::from_iter(members.map(|it| format!(r"\x{{{:x}}}", u32::from(it))))
             + r"\x{10fffe}-\x{10ffff}";
-        out += &if is_in_brackets { listed } else { format!("[{listed}]") };
+        out += &if is_in_brackets {
+            listed
+        } else {
+            format!("[{listed}]")
+        };
     }
     Some(out)
 }

@@ -7,10 +7,13 @@ use serde_json::Value;
 /// A schema's text without spaces, and its value.
 pub fn read_schema(text: &str) -> Result<(String, Value), String> {
     if text.len() > SCHEMA_BYTES_MAX {
-        return Err(format!("The schema is longer than {SCHEMA_BYTES_MAX} bytes."));
+        return Err(format!(
+            "The schema is longer than {SCHEMA_BYTES_MAX} bytes."
+        ));
     }
     let text = compact(text, "schema")?;
-    let mut value = serde_json::from_str(&text).map_err(|e| format!("The schema is not JSON: {e}."))?;
+    let mut value =
+        serde_json::from_str(&text).map_err(|e| format!("The schema is not JSON: {e}."))?;
     unify_numbers(&mut value);
     Ok((text, value))
 }
@@ -20,7 +23,9 @@ pub fn check(text: &str, what: &str) -> Result<(), String> {
     if text.len() > JSON_BYTES_MAX {
         return Err(format!("The {what} is longer than {JSON_BYTES_MAX} bytes."));
     }
-    serde_json::from_str(text).map(|IgnoredAny| ()).map_err(|e| format!("The {what} is not JSON: {e}."))
+    serde_json::from_str(text)
+        .map(|IgnoredAny| ())
+        .map_err(|e| format!("The {what} is not JSON: {e}."))
 }
 
 /// Checks the text and its depth, and removes its spaces.
@@ -36,7 +41,9 @@ pub fn compact(text: &str, what: &str) -> Result<String, String> {
             _ => {}
         }
         if depth > DEPTH_MAX {
-            return Err(format!("The {what}'s brackets are nested more than {DEPTH_MAX} levels deep."));
+            return Err(format!(
+                "The {what}'s brackets are nested more than {DEPTH_MAX} levels deep."
+            ));
         }
         out.push_str(piece);
     }
@@ -63,7 +70,9 @@ pub fn quoted(text: &str) -> String {
 
 /// As much of a text as fits in an error message.
 pub fn excerpt(text: &str) -> String {
-    text.char_indices().nth(120).map_or_else(|| text.into(), |(end, _)| format!("{}…", &text[..end]))
+    text.char_indices()
+        .nth(120)
+        .map_or_else(|| text.into(), |(end, _)| format!("{}…", &text[..end]))
 }
 
 /// Splits a text into strings, comments and single characters.
@@ -95,7 +104,10 @@ fn unify_numbers(value: &mut Value) {
         Value::Array(items) => items.iter_mut().for_each(unify_numbers),
         Value::Object(members) => members.values_mut().for_each(unify_numbers),
         _ => {
-            if let Some(whole) = value.as_f64().filter(|n| n.fract() == 0.0 && n.abs() < 9e15) {
+            if let Some(whole) = value
+                .as_f64()
+                .filter(|n| n.fract() == 0.0 && n.abs() < 9e15)
+            {
                 *value = (whole as i64).into();
             }
         }

@@ -22,12 +22,17 @@ pub fn source(path: &str) -> Option<String> {
                 + &message("Rule", "string name, string doc, string expr, string sql")
                 + &targets.map(extend).concat()
         }
-        "confluent/type/decimal" => message("Decimal", "bytes value, uint32 precision, int32 scale"),
+        "confluent/type/decimal" => {
+            message("Decimal", "bytes value, uint32 precision, int32 scale")
+        }
         "confluent/type/variant" => message("Variant", "bytes metadata, bytes value"),
         "confluent/types/decimal" => "import public 'confluent/type/decimal.proto';".into(),
         other => google_type(other.strip_prefix("google/type/")?)?,
     };
-    Some(format!("syntax = 'proto3'; package {}; {body}", path.rsplit_once('/')?.0.replace('/', ".")))
+    Some(format!(
+        "syntax = 'proto3'; package {}; {body}",
+        path.rsplit_once('/')?.0.replace('/', ".")
+    ))
 }
 
 fn google_type(name: &str) -> Option<String> {
@@ -40,7 +45,10 @@ fn google_type(name: &str) -> Option<String> {
         ),
         "color" => {
             import("wrappers")
-                + &message("Color", "float red, float green, float blue, protobuf.FloatValue alpha")
+                + &message(
+                    "Color",
+                    "float red, float green, float blue, protobuf.FloatValue alpha",
+                )
         }
         "date" => message("Date", DATE),
         "datetime" => format!(
@@ -56,11 +64,17 @@ fn google_type(name: &str) -> Option<String> {
             "DAY_OF_WEEK_UNSPECIFIED, MONDAY, TUESDAY, WEDNESDAY, THURSDAY, FRIDAY, SATURDAY, SUNDAY",
         ),
         "decimal" => message("Decimal", "string value"),
-        "expr" => message("Expr", "string expression, string title, string description, string location"),
+        "expr" => message(
+            "Expr",
+            "string expression, string title, string description, string location",
+        ),
         "fraction" => message("Fraction", "int64 numerator, int64 denominator"),
         "interval" => {
             import("timestamp")
-                + &message("Interval", "protobuf.Timestamp start_time, protobuf.Timestamp end_time")
+                + &message(
+                    "Interval",
+                    "protobuf.Timestamp start_time, protobuf.Timestamp end_time",
+                )
         }
         "latlng" => message("LatLng", "double latitude, double longitude"),
         "localized_text" => message("LocalizedText", "string text, string language_code"),
@@ -100,5 +114,8 @@ fn enumeration(name: &str, values: &str) -> String {
 }
 
 fn numbered(list: &str, first: u32) -> String {
-    list.split(", ").zip(first..).map(|(item, number)| format!("{item} = {number};")).collect()
+    list.split(", ")
+        .zip(first..)
+        .map(|(item, number)| format!("{item} = {number};"))
+        .collect()
 }

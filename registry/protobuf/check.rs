@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use prost_reflect::prost_types::field_descriptor_proto::{Label, Type};
 use prost_reflect::prost_types::{
-    DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorProto, UninterpretedOption,
+    DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorProto,
+    UninterpretedOption,
 };
 use prost_reflect::{DescriptorPool, Kind, MessageDescriptor};
 
@@ -33,7 +34,9 @@ pub struct Check {
 
 macro_rules! options {
     ($of:expr) => {
-        $of.options.iter_mut().flat_map(|it| &mut it.uninterpreted_option)
+        $of.options
+            .iter_mut()
+            .flat_map(|it| &mut it.uninterpreted_option)
     };
 }
 
@@ -57,7 +60,9 @@ impl Check {
             match (*keyword.get_or_insert(token), token) {
                 (b"edition", b"=") if depth == 0 => return Err(EDITIONS.into()),
                 (b"extend", b"{") => short(length)?,
-                (b"extensions", b"[") => return Err("Options of extension ranges are not supported.".into()),
+                (b"extensions", b"[") => {
+                    return Err("Options of extension ranges are not supported.".into());
+                }
                 _ => {}
             }
             match token {
@@ -76,10 +81,20 @@ impl Check {
     }
 
     /// Measures a part of a descriptor before it is decoded.
-    pub fn descriptor(&mut self, part: &MessageDescriptor, bytes: &[u8], depth: usize) -> Result<()> {
+    pub fn descriptor(
+        &mut self,
+        part: &MessageDescriptor,
+        bytes: &[u8],
+        depth: usize,
+    ) -> Result<()> {
         self.count(depth)?;
-        if matches!(part.name(), "UninterpretedOption" | "ExtensionRangeOptions") && !bytes.is_empty() {
-            return Err(format!("A descriptor with {} is not supported.", part.name()));
+        if matches!(part.name(), "UninterpretedOption" | "ExtensionRangeOptions")
+            && !bytes.is_empty()
+        {
+            return Err(format!(
+                "A descriptor with {} is not supported.",
+                part.name()
+            ));
         }
         let entries = Budget::default().entries(&[bytes]);
         for entry in entries.map_err(|error| format!("The descriptor is invalid: {error}."))? {
@@ -96,8 +111,10 @@ impl Check {
             return Err(EDITIONS.into());
         }
         short(file.name().len())?;
-        let scope =
-            file.package().split_terminator('.').try_fold(String::new(), |scope, part| name(&scope, part))?;
+        let scope = file
+            .package()
+            .split_terminator('.')
+            .try_fold(String::new(), |scope, part| name(&scope, part))?;
         let mut options: Options = options!(file).collect();
         for service in &mut file.service {
             let scope = name(&scope, service.name())?;
@@ -133,16 +150,32 @@ impl Check {
     ) -> Result<()> {
         for message in all {
             let scope = name(scope, message.name())?;
-            if scope.ends_with("Options") && DescriptorPool::global().get_message_by_name(&scope).is_some() {
+            if scope.ends_with("Options")
+                && DescriptorPool::global()
+                    .get_message_by_name(&scope)
+                    .is_some()
+            {
                 return Err(format!("Only descriptor.proto may declare {scope}."));
             }
             if message.options.as_ref().is_some_and(|it| it.map_entry()) {
                 self.implied_entries.insert(scope.clone());
             }
             map_entry(message)?;
-            let reserved = message.reserved_range.iter().map(|it| (it.start(), it.end()));
-            let all = reserved.chain(message.extension_range.iter().map(|it| (it.start(), it.end())));
-            ranges(&scope, all.map(|(start, end)| (start, end.saturating_sub(1))).collect())?;
+            let reserved = message
+                .reserved_range
+                .iter()
+                .map(|it| (it.start(), it.end()));
+            let all = reserved.chain(
+                message
+                    .extension_range
+                    .iter()
+                    .map(|it| (it.start(), it.end())),
+            );
+            ranges(
+                &scope,
+                all.map(|(start, end)| (start, end.saturating_sub(1)))
+                    .collect(),
+            )?;
             options.extend(options!(message));
             for oneof in &mut message.oneof_decl {
                 name(&scope, oneof.name())?;
@@ -171,7 +204,10 @@ impl Check {
             if let Some(target) = field.extendee.as_ref().and_then(|it| it.rsplit('.').next())
                 && !self.extensions.insert((target.into(), field.number()))
             {
-                return Err(format!("Two extensions of {target} have the number {}.", field.number()));
+                return Err(format!(
+                    "Two extensions of {target} have the number {}.",
+                    field.number()
+                ));
             }
             options.extend(options!(field));
         }
@@ -212,11 +248,18 @@ fn is_word(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || byte == b'_'
 }
 
-fn enums<'a>(scope: &str, all: &'a mut [EnumDescriptorProto], options: &mut Options<'a>) -> Result<()> {
+fn enums<'a>(
+    scope: &str,
+    all: &'a mut [EnumDescriptorProto],
+    options: &mut Options<'a>,
+) -> Result<()> {
     for each in all {
         ranges(
             &name(scope, each.name())?,
-            each.reserved_range.iter().map(|it| (it.start(), it.end())).collect(),
+            each.reserved_range
+                .iter()
+                .map(|it| (it.start(), it.end()))
+                .collect(),
         )?;
         options.extend(options!(each));
         for value in &mut each.value {
@@ -229,7 +272,9 @@ fn enums<'a>(scope: &str, all: &'a mut [EnumDescriptorProto], options: &mut Opti
 
 /// Java's client spells out the messages behind maps, with the option `map_entry`. prost-reflect trusts their shape.
 fn map_entry(message: &mut DescriptorProto) -> Result<()> {
-    let Some(options) = &mut message.options else { return Ok(()) };
+    let Some(options) = &mut message.options else {
+        return Ok(());
+    };
     let marks = |it: &UninterpretedOption| {
         matches!(&it.name[..], [part] if part.name_part == "map_entry" && !part.is_extension)
             && it.identifier_value() == "true"
@@ -239,14 +284,18 @@ fn map_entry(message: &mut DescriptorProto) -> Result<()> {
         options.map_entry = Some(true);
     }
     let is_plain = |it: &FieldDescriptorProto, name, number| {
-        (it.name(), it.number(), it.label()) == (name, number, Label::Optional) && it.r#type() != Type::Group
+        (it.name(), it.number(), it.label()) == (name, number, Label::Optional)
+            && it.r#type() != Type::Group
     };
     let is_key = |it: &FieldDescriptorProto| {
-        it.type_name().is_empty() && !matches!(it.r#type(), Type::Double | Type::Float | Type::Bytes)
+        it.type_name().is_empty()
+            && !matches!(it.r#type(), Type::Double | Type::Float | Type::Bytes)
     };
     match &message.field[..] {
         _ if !options.map_entry() => Ok(()),
-        [key, value] if is_plain(key, "key", 1) && is_key(key) && is_plain(value, "value", 2) => Ok(()),
+        [key, value] if is_plain(key, "key", 1) && is_key(key) && is_plain(value, "value", 2) => {
+            Ok(())
+        }
         _ => Err(format!("{} is no valid entry of a map.", message.name())),
     }
 }
@@ -257,12 +306,18 @@ fn name(scope: &str, name: &str) -> Result<String> {
     if name.is_empty() || !name.bytes().all(is_word) {
         return Err(format!("{name:?} is not a valid name."));
     }
-    Ok(if scope.is_empty() { name.into() } else { format!("{scope}.{name}") })
+    Ok(if scope.is_empty() {
+        name.into()
+    } else {
+        format!("{scope}.{name}")
+    })
 }
 
 fn short(length: usize) -> Result<()> {
     if length > NAME_BYTES_MAX {
-        return Err(format!("A full name or a default value is longer than {NAME_BYTES_MAX} bytes."));
+        return Err(format!(
+            "A full name or a default value is longer than {NAME_BYTES_MAX} bytes."
+        ));
     }
     Ok(())
 }
@@ -271,9 +326,13 @@ fn short(length: usize) -> Result<()> {
 fn ranges(owner: &str, mut all: Vec<(i32, i32)>) -> Result<()> {
     all.sort_unstable();
     if all.len() > RANGES_MAX {
-        Err(format!("{owner} has more than {RANGES_MAX} ranges of numbers."))
+        Err(format!(
+            "{owner} has more than {RANGES_MAX} ranges of numbers."
+        ))
     } else if all.iter().any(|it| it.0 > it.1) || all.windows(2).any(|it| it[0].1 >= it[1].0) {
-        Err(format!("{owner} has ranges of numbers that are empty or overlap."))
+        Err(format!(
+            "{owner} has ranges of numbers that are empty or overlap."
+        ))
     } else {
         Ok(())
     }

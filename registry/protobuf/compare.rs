@@ -15,10 +15,17 @@ pub fn problems(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Problem
     let (read, written) = (reader.package_name(), writer.package_name());
     if read != written {
         let message = format!("The reader's package is '{read}', but the writer's is '{written}'.");
-        return vec![Problem { code: "PACKAGE_CHANGED", path: "package".into(), message }];
+        return vec![Problem {
+            code: "PACKAGE_CHANGED",
+            path: "package".into(),
+            message,
+        }];
     }
     for written in declared(writer) {
-        match reader.parent_pool().get_message_by_name(written.full_name()) {
+        match reader
+            .parent_pool()
+            .get_message_by_name(written.full_name())
+        {
             Some(read) if read.parent_file() == *reader => comparison.pending.push((read, written)),
             _ => {
                 let path = local_name(&written);
@@ -53,18 +60,26 @@ impl Comparison {
         for read in reader.fields() {
             let written = writer.get_field(read.number());
             if read.is_required() && !written.as_ref().is_some_and(|it| it.is_required()) {
-                self.field("REQUIRED_FIELD_ADDED", &read, "is required by the reader, but not by the writer");
+                self.field(
+                    "REQUIRED_FIELD_ADDED",
+                    &read,
+                    "is required by the reader, but not by the writer",
+                );
             }
             if let Some(written) = written
                 && let Some(code) = self.change(&read, &written)
             {
-                let text =
-                    format!("is {} for the reader, but {} for the writer", type_of(&read), type_of(&written));
+                let text = format!(
+                    "is {} for the reader, but {} for the writer",
+                    type_of(&read),
+                    type_of(&written)
+                );
                 self.field(code, &read, &text);
             }
         }
-        for written in
-            writer.fields().filter(|it| it.is_required() && reader.get_field(it.number()).is_none())
+        for written in writer
+            .fields()
+            .filter(|it| it.is_required() && reader.get_field(it.number()).is_none())
         {
             self.field(
                 "REQUIRED_FIELD_REMOVED",
@@ -74,14 +89,22 @@ impl Comparison {
         }
     }
 
-    fn change(&mut self, read: &FieldDescriptor, written: &FieldDescriptor) -> Option<&'static str> {
+    fn change(
+        &mut self,
+        read: &FieldDescriptor,
+        written: &FieldDescriptor,
+    ) -> Option<&'static str> {
         match (read.kind(), written.kind()) {
             _ if read.is_group() != written.is_group() => Some("FIELD_KIND_CHANGED"),
             // An entry is named after its field, which may be renamed.
             (Kind::Message(ours), Kind::Message(theirs)) if read.is_map() && written.is_map() => {
-                ours.fields().zip(theirs.fields()).find_map(|(read, written)| self.change(&read, &written))
+                ours.fields()
+                    .zip(theirs.fields())
+                    .find_map(|(read, written)| self.change(&read, &written))
             }
-            (Kind::Message(ours), Kind::Message(theirs)) if ours.full_name() == theirs.full_name() => {
+            (Kind::Message(ours), Kind::Message(theirs))
+                if ours.full_name() == theirs.full_name() =>
+            {
                 self.pending.push((ours, theirs));
                 None
             }
@@ -97,12 +120,20 @@ impl Comparison {
         let oneof_in = |message: &MessageDescriptor, field: &FieldDescriptor| {
             real_oneof(&message.get_field(field.number())?)
         };
-        let by_name: BTreeMap<_, _> = reader.oneofs().map(|it| (it.name().to_owned(), it)).collect();
+        let by_name: BTreeMap<_, _> = reader
+            .oneofs()
+            .map(|it| (it.name().to_owned(), it))
+            .collect();
         for written in writer.oneofs().filter(|it| !it.is_synthetic()) {
             // A oneof may be renamed, or removed as a whole.
             let renamed = || written.fields().find_map(|it| oneof_in(reader, &it));
-            let Some(read) = by_name.get(written.name()).cloned().or_else(renamed) else { continue };
-            for field in written.fields().filter(|it| oneof_in(reader, it).as_ref() != Some(&read)) {
+            let Some(read) = by_name.get(written.name()).cloned().or_else(renamed) else {
+                continue;
+            };
+            for field in written
+                .fields()
+                .filter(|it| oneof_in(reader, it).as_ref() != Some(&read))
+            {
                 self.field(
                     "ONEOF_FIELD_REMOVED",
                     &field,
@@ -117,9 +148,12 @@ impl Comparison {
             } else {
                 ("MULTIPLE_FIELDS_MOVED_TO_ONEOF", 1)
             };
-            let common = read.fields().filter(|it| writer.get_field(it.number()).is_some());
-            for field in
-                common.filter(|it| existing.is_none() || oneof_in(writer, it) != existing).skip(allowed)
+            let common = read
+                .fields()
+                .filter(|it| writer.get_field(it.number()).is_some());
+            for field in common
+                .filter(|it| existing.is_none() || oneof_in(writer, it) != existing)
+                .skip(allowed)
             {
                 let text = format!(
                     "shares the reader's oneof {} with a field that the writer can set too",
@@ -132,12 +166,20 @@ impl Comparison {
 
     fn field(&mut self, code: &'static str, field: &FieldDescriptor, text: &str) {
         let path = format!("{}.{}", local_name(field.parent_message()), field.name());
-        self.add(code, &path, format!("The field {path} (number {}) {text}.", field.number()));
+        self.add(
+            code,
+            &path,
+            format!("The field {path} (number {}) {text}.", field.number()),
+        );
     }
 
     fn add(&mut self, code: &'static str, path: &str, message: String) {
         if self.problems.len() < PROBLEMS_MAX {
-            self.problems.push(Problem { code, path: path.into(), message });
+            self.problems.push(Problem {
+                code,
+                path: path.into(),
+                message,
+            });
         }
     }
 }
@@ -157,7 +199,11 @@ fn family(kind: &Kind) -> &Kind {
 fn type_of(field: &FieldDescriptor) -> String {
     match field.kind() {
         Kind::Message(it) if field.is_map() => {
-            format!("map<{:?}, {:?}>", it.map_entry_key_field().kind(), it.map_entry_value_field().kind())
+            format!(
+                "map<{:?}, {:?}>",
+                it.map_entry_key_field().kind(),
+                it.map_entry_value_field().kind()
+            )
         }
         kind if field.is_group() => format!("group {kind:?}"),
         kind if field.is_list() => format!("repeated {kind:?}"),

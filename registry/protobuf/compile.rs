@@ -19,15 +19,27 @@ const ROOT: &str = "default";
 const IMPORT_STEPS_MAX: usize = 200_000;
 
 /// With the file come the full names of the entries that its `map<…>` fields imply, or `None` for a descriptor.
-pub fn compile(text: &str, imports: &[Import]) -> Result<(FileDescriptor, Option<BTreeSet<String>>)> {
+pub fn compile(
+    text: &str,
+    imports: &[Import],
+) -> Result<(FileDescriptor, Option<BTreeSet<String>>)> {
     if text.trim().is_empty() {
         return Err("The schema is empty.".into());
     }
     let link = |text: &str| -> Result<_> {
-        let mut linker = Linker { imports, ..Linker::default() };
+        let mut linker = Linker {
+            imports,
+            ..Linker::default()
+        };
         linker.add(ROOT, text)?;
-        let file = linker.pool.get_file_by_name(ROOT).ok_or("The schema has no file.")?;
-        Ok((file, (!linker.is_descriptor).then_some(linker.check.implied_entries)))
+        let file = linker
+            .pool
+            .get_file_by_name(ROOT)
+            .ok_or("The schema has no file.")?;
+        Ok((
+            file,
+            (!linker.is_descriptor).then_some(linker.check.implied_entries),
+        ))
     };
     match link(text) {
         // Java's client knows Confluent's options without their import.
@@ -54,12 +66,21 @@ struct Linker<'a> {
 
 impl Linker<'_> {
     fn add(&mut self, name: &str, text: &str) -> Result<()> {
-        let within = |error| if name == ROOT { error } else { format!("In {name}: {error}") };
+        let within = |error| {
+            if name == ROOT {
+                error
+            } else {
+                format!("In {name}: {error}")
+            }
+        };
         let (mut file, bytes) = self.read(name, text).map_err(within)?;
         self.is_descriptor |= name == ROOT && bytes.is_some();
         // Older clients register their descriptor.proto. Options can only be linked with the built-in one.
         if file.package() == "google.protobuf"
-            && file.message_type.iter().any(|it| it.name() == "FileDescriptorSet")
+            && file
+                .message_type
+                .iter()
+                .any(|it| it.name() == "FileDescriptorSet")
         {
             return self.add_known(name, &file.descriptor().parent_file());
         }
@@ -70,29 +91,39 @@ impl Linker<'_> {
         // Only the bytes hold a descriptor's custom options.
         let bytes = bytes.unwrap_or_else(|| file.encode_to_vec());
         drop(file);
-        self.pool.decode_file_descriptor_proto(&bytes[..]).map_err(|error| {
-            let location = locations.iter().find(|it| Some(&it.path[..]) == error.path());
-            within(match location.map(|it| &it.span[..]) {
-                Some([line, column, ..]) => format!("Line {}:{}: {error}.", line + 1, column + 1),
-                _ => format!("The schema is invalid: {error}."),
+        self.pool
+            .decode_file_descriptor_proto(&bytes[..])
+            .map_err(|error| {
+                let location = locations
+                    .iter()
+                    .find(|it| Some(&it.path[..]) == error.path());
+                within(match location.map(|it| &it.span[..]) {
+                    Some([line, column, ..]) => {
+                        format!("Line {}:{}: {error}.", line + 1, column + 1)
+                    }
+                    _ => format!("The schema is invalid: {error}."),
+                })
             })
-        })
     }
 
     fn read(&mut self, name: &str, text: &str) -> Result<(FileDescriptorProto, Option<Vec<u8>>)> {
         if text.len() > SCHEMA_BYTES_MAX {
-            return Err(format!("The schema is larger than {SCHEMA_BYTES_MAX} bytes."));
+            return Err(format!(
+                "The schema is larger than {SCHEMA_BYTES_MAX} bytes."
+            ));
         }
         // No .proto file is valid base64.
         let Ok(given) = BASE64_STANDARD.decode(text.trim()) else {
             self.check.text(text)?;
             let parse = |text: &str| protox::file::File::from_source(name, &ascii(text));
-            let parsed = parse(text).or_else(|error| parse(&with_quoted_bytes(text)).map_err(|_| error));
-            let file =
-                parsed.map_err(|error| match format!("{error:?}").strip_prefix(&format!("{name}:")) {
+            let parsed =
+                parse(text).or_else(|error| parse(&with_quoted_bytes(text)).map_err(|_| error));
+            let file = parsed.map_err(|error| {
+                match format!("{error:?}").strip_prefix(&format!("{name}:")) {
                     Some(located) => format!("Line {located}."),
                     None => format!("The schema is invalid: {error}."),
-                })?;
+                }
+            })?;
             return Ok((file.into(), None));
         };
         let invalid = "The schema is neither a .proto file nor a FileDescriptorProto in base64.";
@@ -100,15 +131,29 @@ impl Linker<'_> {
         encoding::string::encode(1, &name.to_owned(), &mut bytes);
         // All but `name` and `source_code_info`.
         let entries = Budget::default().entries(&[&given]).map_err(|_| invalid)?;
-        bytes.extend(entries.iter().filter(|it| !matches!(it.number, 1 | 9)).flat_map(|it| it.whole));
-        self.check.descriptor(&FileDescriptorProto::default().descriptor(), &bytes, 0)?;
-        Ok((FileDescriptorProto::decode(&bytes[..]).map_err(|_| invalid)?, Some(bytes)))
+        bytes.extend(
+            entries
+                .iter()
+                .filter(|it| !matches!(it.number, 1 | 9))
+                .flat_map(|it| it.whole),
+        );
+        self.check
+            .descriptor(&FileDescriptorProto::default().descriptor(), &bytes, 0)?;
+        Ok((
+            FileDescriptorProto::decode(&bytes[..]).map_err(|_| invalid)?,
+            Some(bytes),
+        ))
     }
 
     fn add_known(&mut self, name: &str, known: &FileDescriptor) -> Result<()> {
-        let file = FileDescriptorProto { name: Some(name.into()), ..known.file_descriptor_proto().clone() };
+        let file = FileDescriptorProto {
+            name: Some(name.into()),
+            ..known.file_descriptor_proto().clone()
+        };
         self.add_imports(&file)?;
-        let added = self.pool.decode_file_descriptor_proto(&file.encode_to_vec()[..]);
+        let added = self
+            .pool
+            .decode_file_descriptor_proto(&file.encode_to_vec()[..]);
         added.map_err(|error| format!("In {name}: {error}."))
     }
 
@@ -141,7 +186,8 @@ impl Linker<'_> {
         } else if let Some(import) = self.imports.iter().find(|it| it.name == name) {
             self.add(name, import.text)
         } else {
-            let missing = || format!("The schema imports {name}, but no reference or file has that name.");
+            let missing =
+                || format!("The schema imports {name}, but no reference or file has that name.");
             self.add(name, &builtin::source(name).ok_or_else(missing)?)
         }
     }
@@ -150,14 +196,20 @@ impl Linker<'_> {
 /// Java's client prints the default of `bytes` without quotes.
 fn with_quoted_bytes(text: &str) -> Cow<'_, str> {
     let field = Regex::new(r"(\bbytes \w+ = \d+ \[[^;]*?\bdefault = )(\w*)(,?\n|\];)");
-    field.expect("a constant pattern").replace_all(text, "$1\"$2\"$3")
+    field
+        .expect("a constant pattern")
+        .replace_all(text, "$1\"$2\"$3")
 }
 
 /// protox's lexer recurses for each byte of other characters. Only strings and comments have them, so escapes mean the same.
 fn ascii(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for it in text.trim_start_matches('\u{feff}').chars() {
-        if it.is_ascii() { out.push(it) } else { out += &format!("\\U{:08x}", u32::from(it)) }
+        if it.is_ascii() {
+            out.push(it)
+        } else {
+            out += &format!("\\U{:08x}", u32::from(it))
+        }
     }
     out
 }

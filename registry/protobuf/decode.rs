@@ -8,15 +8,27 @@ use prost_reflect::prost_types::{Duration, Timestamp};
 use prost_reflect::{Kind, MessageDescriptor};
 use serde::Serialize;
 
-use super::mapping::{Field, Misfit, Shape, TYPE, UNKNOWN, camel_case, has_null, held, shape, snake_case};
+use super::mapping::{
+    Field, Misfit, Shape, TYPE, UNKNOWN, camel_case, has_null, held, shape, snake_case,
+};
 use super::wire::{Budget, Entry, bits, nesting, take};
 use crate::format::JSON_BYTES_MAX;
 
 type Result<T = ()> = std::result::Result<T, Misfit>;
 
-pub fn decode(message: &MessageDescriptor, bytes: &[u8], keeps_names: bool) -> super::Result<String> {
-    let mut decoder = Decoder { keeps_names, ..Decoder::default() };
-    decoder.message(message, &[bytes]).and_then(|()| decoder.finish()).map_err(|it| it.sentence(message))
+pub fn decode(
+    message: &MessageDescriptor,
+    bytes: &[u8],
+    keeps_names: bool,
+) -> super::Result<String> {
+    let mut decoder = Decoder {
+        keeps_names,
+        ..Decoder::default()
+    };
+    decoder
+        .message(message, &[bytes])
+        .and_then(|()| decoder.finish())
+        .map_err(|it| it.sentence(message))
 }
 
 #[derive(Default)]
@@ -35,11 +47,22 @@ impl Decoder {
             return self.nested(b"{}", &mut |this| this.members(message, parts));
         }
         let entries = self.known_entries(&Kind::Message(message.clone()), parts)?;
-        let last = |number| numbered(&entries, number).last().map_or(&[][..], |it| it.value);
-        let time = || (bits(last(1), WireType::Varint) as i64, bits(last(2), WireType::Varint) as i32);
+        let last = |number| {
+            numbered(&entries, number)
+                .last()
+                .map_or(&[][..], |it| it.value)
+        };
+        let time = || {
+            (
+                bits(last(1), WireType::Varint) as i64,
+                bits(last(2), WireType::Varint) as i32,
+            )
+        };
         match shape {
             Shape::Wrapper(field) => self.field(&(&field).into(), &entries),
-            Shape::Any => self.nested(b"{}", &mut |this| this.any(message, text(last(1))?, last(2))),
+            Shape::Any => self.nested(b"{}", &mut |this| {
+                this.any(message, text(last(1))?, last(2))
+            }),
             Shape::Timestamp => match time() {
                 // The years 1 to 9999.
                 (seconds @ -62_135_596_800..=253_402_300_799, nanos @ 0..=999_999_999) => {
@@ -48,9 +71,10 @@ impl Decoder {
                 _ => Err("the timestamp is out of range".into()),
             },
             Shape::Duration => match time() {
-                (seconds @ -315_576_000_000..=315_576_000_000, nanos @ -999_999_999..=999_999_999)
-                    if seconds.signum() * i64::from(nanos) >= 0 =>
-                {
+                (
+                    seconds @ -315_576_000_000..=315_576_000_000,
+                    nanos @ -999_999_999..=999_999_999,
+                ) if seconds.signum() * i64::from(nanos) >= 0 => {
                     self.string(&Duration { seconds, nanos }.to_string())
                 }
                 _ => Err("the duration is out of range".into()),
@@ -83,7 +107,9 @@ impl Decoder {
         let entries = self.budget.entries(parts)?;
         let wire = |number| Some(kind.as_message()?.get_field(number)?.kind().wire_type());
         match entries.iter().find(|it| wire(it.number) != Some(it.wire)) {
-            Some(entry) => Err(format!("the field number {} does not fit {kind:?}", entry.number).into()),
+            Some(entry) => {
+                Err(format!("the field number {} does not fit {kind:?}", entry.number).into())
+            }
             None => Ok(entries),
         }
     }
@@ -95,7 +121,9 @@ impl Decoder {
         }
         match held(any, url) {
             Some(message) if shape(&message) == Shape::Object => self.members(&message, &[bytes]),
-            Some(message) => self.key("value").and_then(|()| self.message(&message, &[bytes])),
+            Some(message) => self
+                .key("value")
+                .and_then(|()| self.message(&message, &[bytes])),
             None => self.unknown(bytes),
         }
     }
@@ -106,7 +134,11 @@ impl Decoder {
         // Each field of a oneof clears the others, so only what follows the last one's latest rival counts.
         let mut cleared = BTreeMap::new();
         for oneof in message.oneofs() {
-            let lasts = || oneof.fields().filter_map(|it| numbered(&entries, it.number()).last());
+            let lasts = || {
+                oneof
+                    .fields()
+                    .filter_map(|it| numbered(&entries, it.number()).last())
+            };
             let places = || lasts().map(|it| it.whole.as_ptr());
             let winner = places().max();
             if let Some(rival) = places().filter(|it| Some(*it) != winner).max() {
@@ -119,7 +151,11 @@ impl Decoder {
                 own = &own[own.partition_point(|it| it.whole.as_ptr() <= *rival)..];
             }
             if !own.is_empty() || !field.supports_presence() {
-                let name = if self.keeps_names { field.name() } else { field.json_name() };
+                let name = if self.keeps_names {
+                    field.name()
+                } else {
+                    field.json_name()
+                };
                 self.member(name, &(&field).into(), own)?;
             } else if field.is_required() {
                 return Err(format!("the required field {} is missing", field.name()).into());
@@ -133,7 +169,9 @@ impl Decoder {
             self.budget.spend(message.extensions().len())?;
             match message.get_extension(own[0].number) {
                 Some(extension) => self.member(extension.json_name(), &(&extension).into(), own)?,
-                None => own.iter().for_each(|it| unknown.extend_from_slice(it.whole)),
+                None => own
+                    .iter()
+                    .for_each(|it| unknown.extend_from_slice(it.whole)),
             }
         }
         self.unknown(&unknown)
@@ -143,7 +181,8 @@ impl Decoder {
         if bytes.is_empty() {
             Ok(())
         } else {
-            self.key(UNKNOWN).and_then(|()| self.value(&Kind::Bytes, bytes))
+            self.key(UNKNOWN)
+                .and_then(|()| self.value(&Kind::Bytes, bytes))
         }
     }
 
@@ -154,9 +193,14 @@ impl Decoder {
 
     fn field(&mut self, field: &Field, entries: &[Entry]) -> Result {
         let is_packed = |it: &Entry| {
-            field.is_list && it.wire == WireType::LengthDelimited && it.wire != field.kind.wire_type()
+            field.is_list
+                && it.wire == WireType::LengthDelimited
+                && it.wire != field.kind.wire_type()
         };
-        if entries.iter().any(|it| it.wire != field.wire && !is_packed(it)) {
+        if entries
+            .iter()
+            .any(|it| it.wire != field.wire && !is_packed(it))
+        {
             return Err(format!("the record has another type than {:?} here", field.kind).into());
         }
         if let Some([key, value]) = field.map.as_deref() {
@@ -167,7 +211,14 @@ impl Decoder {
                 let mut name = Self::default();
                 name.field(key, numbered(&pair, 1))?;
                 let name = name.finish()?;
-                map.insert(if name.starts_with('"') { name } else { format!("\"{name}\"") }, entry.value);
+                map.insert(
+                    if name.starts_with('"') {
+                        name
+                    } else {
+                        format!("\"{name}\"")
+                    },
+                    entry.value,
+                );
             }
             self.nested(b"{}", &mut |this| {
                 map.iter().try_for_each(|(name, bytes)| {
@@ -191,7 +242,10 @@ impl Decoder {
                 })
             })
         } else if let Kind::Message(message) = &field.kind {
-            self.message(message, &entries.iter().map(|it| it.value).collect::<Vec<_>>())
+            self.message(
+                message,
+                &entries.iter().map(|it| it.value).collect::<Vec<_>>(),
+            )
         } else {
             self.value(&field.kind, entries.last().map_or(&[], |it| it.value))
         }
@@ -204,7 +258,9 @@ impl Decoder {
         match kind {
             Kind::Message(message) => self.message(message, &[bytes]),
             Kind::String => self.string(text(bytes)?),
-            Kind::Bytes => self.room(bytes.len()).and_then(|()| self.string(&BASE64_STANDARD.encode(bytes))),
+            Kind::Bytes => self
+                .room(bytes.len())
+                .and_then(|()| self.string(&BASE64_STANDARD.encode(bytes))),
             Kind::Bool => self.put(&(bits != 0)),
             Kind::Int32 | Kind::Sfixed32 => self.put(&(bits as i32)),
             Kind::Uint32 | Kind::Fixed32 => self.put(&(bits as u32)),
@@ -227,7 +283,11 @@ impl Decoder {
 
 /// Writing JSON within its limits.
 impl Decoder {
-    pub fn nested(&mut self, brackets: &[u8; 2], content: &mut dyn FnMut(&mut Self) -> Result) -> Result {
+    pub fn nested(
+        &mut self,
+        brackets: &[u8; 2],
+        content: &mut dyn FnMut(&mut Self) -> Result,
+    ) -> Result {
         self.depth += 1;
         nesting(self.depth)?;
         self.comma();
@@ -244,7 +304,14 @@ impl Decoder {
 
     pub fn string(&mut self, text: &str) -> Result {
         // An escape takes up to six bytes.
-        self.room(text.len().saturating_add(text.bytes().filter(|it| *it < b' ').count().saturating_mul(5)))?;
+        self.room(
+            text.len().saturating_add(
+                text.bytes()
+                    .filter(|it| *it < b' ')
+                    .count()
+                    .saturating_mul(5),
+            ),
+        )?;
         self.put(&text)
     }
 
@@ -273,8 +340,8 @@ impl Decoder {
 }
 
 fn numbered<'a, 'b>(entries: &'a [Entry<'b>], number: u32) -> &'a [Entry<'b>] {
-    &entries
-        [entries.partition_point(|it| it.number < number)..entries.partition_point(|it| it.number <= number)]
+    &entries[entries.partition_point(|it| it.number < number)
+        ..entries.partition_point(|it| it.number <= number)]
 }
 
 fn text(bytes: &[u8]) -> Result<&str> {

@@ -30,9 +30,12 @@ pub fn encode(message: &MessageDescriptor, json: &str) -> super::Result<Vec<u8>>
         return Err("The JSON is too large.".into());
     }
     // serde_json limits the nesting.
-    let json = serde_json::from_str(json).map_err(|error| format!("The JSON is invalid: {error}."))?;
+    let json =
+        serde_json::from_str(json).map_err(|error| format!("The JSON is invalid: {error}."))?;
     let mut encoder = Encoder::default();
-    encoder.message(message, &json).map_err(|it| it.sentence(message))?;
+    encoder
+        .message(message, &json)
+        .map_err(|it| it.sentence(message))?;
     Ok(encoder.out)
 }
 
@@ -57,20 +60,31 @@ impl Encoder {
                     Value::Object(_) => 5,
                     Value::Array(_) => 6,
                 };
-                message.get_field(number).iter().try_for_each(|it| self.field(&it.into(), json))?;
+                message
+                    .get_field(number)
+                    .iter()
+                    .try_for_each(|it| self.field(&it.into(), json))?;
             }
             Shape::Timestamp => {
                 // prost also takes longer years, and times without a zone.
                 let has_zone = |it: &&str| {
-                    it.find('-') == Some(4) && it.get(19..).is_some_and(|it| it.contains(['Z', '+', '-']))
+                    it.find('-') == Some(4)
+                        && it.get(19..).is_some_and(|it| it.contains(['Z', '+', '-']))
                 };
-                let time = in_nanos(json).filter(has_zone).and_then(|it| it.parse::<Timestamp>().ok());
-                self.out
-                    .extend(time.ok_or("expected a time such as \"2030-01-31T12:00:00Z\"")?.encode_to_vec());
+                let time = in_nanos(json)
+                    .filter(has_zone)
+                    .and_then(|it| it.parse::<Timestamp>().ok());
+                self.out.extend(
+                    time.ok_or("expected a time such as \"2030-01-31T12:00:00Z\"")?
+                        .encode_to_vec(),
+                );
             }
             Shape::Duration => {
                 let time = in_nanos(json).and_then(|it| it.parse::<Duration>().ok());
-                self.out.extend(time.ok_or("expected a duration such as \"1.5s\"")?.encode_to_vec());
+                self.out.extend(
+                    time.ok_or("expected a duration such as \"1.5s\"")?
+                        .encode_to_vec(),
+                );
             }
             Shape::FieldMask => text(json)?
                 .split_terminator(',')
@@ -85,17 +99,21 @@ impl Encoder {
             string::encode(1, &url.to_owned(), &mut self.out);
         }
         let has_only = |name| json.keys().all(|it| it == TYPE || it == name);
-        self.entry(2, WireType::LengthDelimited, false, &mut |this| match (held(any, url), json.get("value"))
-        {
+        self.entry(2, WireType::LengthDelimited, false, &mut |this| match (
+            held(any, url),
+            json.get("value"),
+        ) {
             (Some(message), _) if shape(&message) == Shape::Object => {
                 this.members(&message, json, Some(TYPE))
             }
             (Some(message), Some(value)) if has_only("value") => this.message(&message, value),
             (Some(_), _) => Err(format!("expected only \"{TYPE}\" and \"value\"").into()),
-            (None, _) if has_only(UNKNOWN) => {
-                json.get(UNKNOWN).map_or(Ok(()), |it| this.value(&Kind::Bytes, it))
+            (None, _) if has_only(UNKNOWN) => json
+                .get(UNKNOWN)
+                .map_or(Ok(()), |it| this.value(&Kind::Bytes, it)),
+            (None, _) => {
+                Err(format!("\"{TYPE}\" must be the URL of a message in the schema").into())
             }
-            (None, _) => Err(format!("\"{TYPE}\" must be the URL of a message in the schema").into()),
         })
     }
 
@@ -107,7 +125,9 @@ impl Encoder {
     ) -> Result {
         let (mut fields, mut oneofs, mut unknown) = (BTreeMap::new(), BTreeMap::new(), None);
         for (name, value) in json.iter().filter(|(name, _)| Some(name.as_str()) != skip) {
-            let declared = message.get_field_by_json_name(name).or_else(|| message.get_field_by_name(name));
+            let declared = message
+                .get_field_by_json_name(name)
+                .or_else(|| message.get_field_by_name(name));
             let field: Field = if let Some(field) = &declared {
                 field.into()
             } else if name == UNKNOWN {
@@ -124,7 +144,9 @@ impl Encoder {
                 continue;
             }
             let oneof = declared.and_then(|it| it.field_descriptor_proto().oneof_index);
-            let twin = fields.insert(field.number, (name, field, value)).map(|it| it.0);
+            let twin = fields
+                .insert(field.number, (name, field, value))
+                .map(|it| it.0);
             if let Some(other) = twin.or_else(|| oneofs.insert(oneof?, name)) {
                 return Err(format!("only one of {other} and {name} can be set").into());
             }
@@ -140,7 +162,11 @@ impl Encoder {
             return object(json)?.iter().try_for_each(|(name, json)| {
                 let flag = name.parse().ok().filter(|_| key.kind == Kind::Bool);
                 self.entry(field.number, field.wire, true, &mut |this| {
-                    this.single(key, &flag.map_or_else(|| name.as_str().into(), Value::Bool), true)?;
+                    this.single(
+                        key,
+                        &flag.map_or_else(|| name.as_str().into(), Value::Bool),
+                        true,
+                    )?;
                     this.single(value, json, true)
                 })
             });
@@ -151,13 +177,18 @@ impl Encoder {
         if !field.is_packed {
             return items.iter().try_for_each(|it| self.single(field, it, true));
         }
-        self.entry(field.number, WireType::LengthDelimited, false, &mut |this| {
-            items.iter().try_for_each(|it| this.value(&field.kind, it))
-        })
+        self.entry(
+            field.number,
+            WireType::LengthDelimited,
+            false,
+            &mut |this| items.iter().try_for_each(|it| this.value(&field.kind, it)),
+        )
     }
 
     fn single(&mut self, field: &Field, json: &Value, keep_default: bool) -> Result {
-        self.entry(field.number, field.wire, keep_default, &mut |this| this.value(&field.kind, json))
+        self.entry(field.number, field.wire, keep_default, &mut |this| {
+            this.value(&field.kind, json)
+        })
     }
 
     fn entry(
@@ -190,13 +221,17 @@ impl Encoder {
             Kind::Message(message) => self.message(message, json)?,
             Kind::String => self.out.extend_from_slice(text(json)?.as_bytes()),
             Kind::Bytes => {
-                let standard = text(json)?.trim_end_matches('=').replace('-', "+").replace('_', "/");
+                let standard = text(json)?
+                    .trim_end_matches('=')
+                    .replace('-', "+")
+                    .replace('_', "/");
                 BASE64_STANDARD_NO_PAD
                     .decode_vec(standard, &mut self.out)
                     .map_err(|_| "expected bytes in base64")?;
             }
             _ => {
-                let bits = bits(kind, json).ok_or_else(|| format!("{json} is not a valid {kind:?}"))?;
+                let bits =
+                    bits(kind, json).ok_or_else(|| format!("{json} is not a valid {kind:?}"))?;
                 match kind.wire_type() {
                     WireType::ThirtyTwoBit => self.out.extend((bits as u32).to_le_bytes()),
                     WireType::SixtyFourBit => self.out.extend(bits.to_le_bytes()),
@@ -212,16 +247,19 @@ fn bits(kind: &Kind, json: &Value) -> Option<u64> {
     let integer = || match json {
         Value::String(digits) => digits.parse::<i128>().ok(),
         // A larger float may have lost digits.
-        _ if json.is_f64() => {
-            json.as_f64().filter(|it| it.fract() == 0.0 && it.abs() < 1e15).map(|it| it as i128)
-        }
+        _ if json.is_f64() => json
+            .as_f64()
+            .filter(|it| it.fract() == 0.0 && it.abs() < 1e15)
+            .map(|it| it as i128),
         _ => json.as_number()?.as_i128(),
     };
     let zigzag = |it: i64| (it << 1 ^ it >> 63) as u64;
     Some(match kind {
         Kind::Bool => json.as_bool()?.into(),
         Kind::Enum(_) if json.is_null() && has_null(kind) => 0,
-        Kind::Enum(values) if json.is_string() => values.get_value_by_name(json.as_str()?)?.number() as u64,
+        Kind::Enum(values) if json.is_string() => {
+            values.get_value_by_name(json.as_str()?)?.number() as u64
+        }
         Kind::Int32 | Kind::Sfixed32 | Kind::Enum(_) => i32::try_from(integer()?).ok()? as u64,
         Kind::Int64 | Kind::Sfixed64 => i64::try_from(integer()?).ok()? as u64,
         Kind::Uint32 | Kind::Fixed32 => u32::try_from(integer()?).ok()?.into(),
@@ -246,7 +284,11 @@ fn float<T: Float>(json: &Value) -> Option<T> {
 fn in_nanos(json: &Value) -> Option<&str> {
     json.as_str().filter(|text| {
         let fraction = text.split_once('.').map_or("", |(_, rest)| rest);
-        fraction.bytes().take_while(u8::is_ascii_digit).skip(9).all(|digit| digit == b'0')
+        fraction
+            .bytes()
+            .take_while(u8::is_ascii_digit)
+            .skip(9)
+            .all(|digit| digit == b'0')
     })
 }
 

@@ -12,7 +12,9 @@ const LEVELS_MAX: usize = 6;
 pub fn example(message: &MessageDescriptor) -> String {
     let mut out = Decoder::default();
     let written = value(&mut out, &Kind::Message(message.clone()), &[], &mut 0);
-    written.and_then(|()| out.finish()).unwrap_or_else(|_| "{}".into())
+    written
+        .and_then(|()| out.finish())
+        .unwrap_or_else(|_| "{}".into())
 }
 
 fn value(out: &mut Decoder, kind: &Kind, outer: &[&Kind], count: &mut usize) -> Result<(), Misfit> {
@@ -26,8 +28,9 @@ fn value(out: &mut Decoder, kind: &Kind, outer: &[&Kind], count: &mut usize) -> 
     out.nested(b"{}", &mut |out| {
         for field in message.fields() {
             let kind = field.kind();
-            let is_rival =
-                field.containing_oneof().is_some_and(|it| it.fields().next().as_ref() != Some(&field));
+            let is_rival = field
+                .containing_oneof()
+                .is_some_and(|it| it.fields().next().as_ref() != Some(&field));
             let is_full = *count >= FIELDS_MAX || outer.len() > LEVELS_MAX;
             if !field.is_required() && (is_rival || is_full || outer.contains(&&kind)) {
                 continue;

@@ -25,7 +25,11 @@ pub enum Shape {
 
 pub fn shape(message: &MessageDescriptor) -> Shape {
     // These files are always the built-in ones, while any file could declare their names.
-    match message.parent_file().name().strip_prefix("google/protobuf/") {
+    match message
+        .parent_file()
+        .name()
+        .strip_prefix("google/protobuf/")
+    {
         Some("struct.proto") if message.name() == "Value" => Shape::Value,
         Some("struct.proto" | "wrappers.proto") if !message.is_map_entry() => {
             message.get_field(1).map_or(Shape::Object, Shape::Wrapper)
@@ -41,7 +45,9 @@ pub fn shape(message: &MessageDescriptor) -> Shape {
 /// The message that an `Any` holds, if the schema has it or it is built in.
 pub fn held(any: &MessageDescriptor, url: &str) -> Option<MessageDescriptor> {
     let name = url.rsplit_once('/')?.1;
-    any.parent_pool().get_message_by_name(name).or_else(|| DescriptorPool::global().get_message_by_name(name))
+    any.parent_pool()
+        .get_message_by_name(name)
+        .or_else(|| DescriptorPool::global().get_message_by_name(name))
 }
 
 /// Whether `null` is a value of this type, instead of leaving a field out.
@@ -99,13 +105,29 @@ pub fn real_oneof(field: &FieldDescriptor) -> Option<OneofDescriptor> {
 }
 
 pub fn camel_case(name: &str) -> String {
-    let pairs = name.chars().zip(" ".chars().chain(name.chars())).filter(|(it, _)| *it != '_');
-    pairs.map(|(it, before)| if before == '_' { it.to_ascii_uppercase() } else { it }).collect()
+    let pairs = name
+        .chars()
+        .zip(" ".chars().chain(name.chars()))
+        .filter(|(it, _)| *it != '_');
+    pairs
+        .map(|(it, before)| {
+            if before == '_' {
+                it.to_ascii_uppercase()
+            } else {
+                it
+            }
+        })
+        .collect()
 }
 
 pub fn snake_case(name: &str) -> String {
     name.chars()
-        .flat_map(|it| it.is_ascii_uppercase().then_some('_').into_iter().chain([it.to_ascii_lowercase()]))
+        .flat_map(|it| {
+            it.is_ascii_uppercase()
+                .then_some('_')
+                .into_iter()
+                .chain([it.to_ascii_lowercase()])
+        })
         .collect()
 }
 
@@ -118,7 +140,11 @@ pub struct Misfit {
 impl Misfit {
     pub fn within(mut self, name: &str) -> Self {
         if !self.path.starts_with(".…") {
-            self.path = format!(".{}{}", if self.path.len() < 200 { name } else { "…" }, self.path);
+            self.path = format!(
+                ".{}{}",
+                if self.path.len() < 200 { name } else { "…" },
+                self.path
+            );
         }
         self
     }
@@ -130,6 +156,9 @@ impl Misfit {
 
 impl<T: Into<String>> From<T> for Misfit {
     fn from(reason: T) -> Self {
-        Self { path: String::new(), reason: reason.into() }
+        Self {
+            path: String::new(),
+            reason: reason.into(),
+        }
     }
 }

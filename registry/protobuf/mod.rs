@@ -46,13 +46,17 @@ impl Schema {
 
     /// The full names of the file's messages, each before its nested ones.
     pub fn messages(&self) -> Vec<String> {
-        declared(&self.file).map(|message| message.full_name().to_owned()).collect()
+        declared(&self.file)
+            .map(|message| message.full_name().to_owned())
+            .collect()
     }
 
     /// Finds a message by its full name, its name in the package, or its own name if no other message has that.
     fn message(&self, name: Option<&str>) -> Result<MessageDescriptor> {
         let all = || declared(&self.file);
-        let Some(name) = name else { return Ok(all().next().ok_or("The schema has no message.")?) };
+        let Some(name) = name else {
+            return Ok(all().next().ok_or("The schema has no message.")?);
+        };
         let name = name.trim_start_matches('.');
         let mut short = all().filter(|message| message.name() == name);
         (self.file.parent_pool().get_message_by_name(name))
@@ -60,16 +64,24 @@ impl Schema {
             .or_else(|| all().find(|message| local_name(message) == name))
             .or_else(|| short.next().filter(|_| short.next().is_none()))
             .ok_or_else(|| {
-                brief(format!("The schema has no message {name}. It has {}.", self.messages().join(", ")))
+                brief(format!(
+                    "The schema has no message {name}. It has {}.",
+                    self.messages().join(", ")
+                ))
             })
     }
 
     /// The message that a payload holds, and its bytes.
-    pub fn split<'a>(&self, bytes: &'a [u8], payload: Payload) -> Result<(MessageDescriptor, &'a [u8])> {
+    pub fn split<'a>(
+        &self,
+        bytes: &'a [u8],
+        payload: Payload,
+    ) -> Result<(MessageDescriptor, &'a [u8])> {
         if payload.has_indexes {
             let mut rest = bytes;
             let indexes = wire::read_indexes(&mut rest);
-            if let Some(message) = indexes.and_then(|it| self.numbering.message_at(&self.file, &it)) {
+            if let Some(message) = indexes.and_then(|it| self.numbering.message_at(&self.file, &it))
+            {
                 return Ok((message, rest));
             } else if wire::needs_indexes(bytes) {
                 return Err("The schema has no message at the record's indexes.".into());
@@ -97,7 +109,13 @@ impl Schema {
         if !numbering.implied.is_empty() {
             printed.insert_str(0, NOTE);
         }
-        Ok(Self { file, numbering, is_descriptor, bare, printed })
+        Ok(Self {
+            file,
+            numbering,
+            is_descriptor,
+            bare,
+            printed,
+        })
     }
 }
 
@@ -110,9 +128,10 @@ impl Format for Schema {
         // Only the print is stored, so it must be the same schema when it is read again.
         let unprintable = "The schema cannot be stored as a .proto file.";
         match Self::read(&printed, imports) {
-            Ok(schema) if schema.printed == printed && schema.numbering == numbering => {
-                Ok(Self { is_descriptor, ..schema })
-            }
+            Ok(schema) if schema.printed == printed && schema.numbering == numbering => Ok(Self {
+                is_descriptor,
+                ..schema
+            }),
             Ok(_) => Err(unprintable.into()),
             Err(error) => Err(format!("{unprintable} {error}")),
         }
@@ -128,12 +147,20 @@ impl Format for Schema {
         }
         // Two orders have a meaning: records name their message by its position, and an enum's first value is its default.
         let names = |siblings: &mut dyn Iterator<Item = MessageDescriptor>| {
-            Vec::from_iter(siblings.filter(|it| !it.is_map_entry()).map(|it| it.full_name().to_owned()))
-                .join(" ")
+            Vec::from_iter(
+                siblings
+                    .filter(|it| !it.is_map_entry())
+                    .map(|it| it.full_name().to_owned()),
+            )
+            .join(" ")
         };
         let mut orders = vec![names(&mut self.file.messages())];
         orders.extend(declared(&self.file).map(|it| names(&mut it.child_messages())));
-        let enums = self.file.parent_pool().all_enums().filter(|it| it.parent_file() == self.file);
+        let enums = self
+            .file
+            .parent_pool()
+            .all_enums()
+            .filter(|it| it.parent_file() == self.file);
         orders.extend(enums.map(|it| it.default_value().full_name().to_owned()));
         orders.sort();
         print::sorted(&mut self.bare.lines(), |statement| statement) + &orders.join("\n")
@@ -160,12 +187,15 @@ impl Format for Schema {
     }
 
     fn example(&self, message: Option<&str>) -> String {
-        self.message(message).map_or_else(|_| "{}".into(), |message| example::example(&message))
+        self.message(message)
+            .map_or_else(|_| "{}".into(), |message| example::example(&message))
     }
 }
 
 fn declared(file: &FileDescriptor) -> impl Iterator<Item = MessageDescriptor> {
-    file.parent_pool().all_messages().filter(move |it| it.parent_file() == *file && !it.is_map_entry())
+    file.parent_pool()
+        .all_messages()
+        .filter(move |it| it.parent_file() == *file && !it.is_map_entry())
 }
 
 /// The name without the package.

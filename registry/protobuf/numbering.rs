@@ -34,28 +34,56 @@ impl Numbering {
         let early = declared(file).flat_map(|outer| {
             let mut nested = Vec::from_iter(outer.child_messages());
             while nested.pop_if(|it| it.is_map_entry()).is_some() {}
-            nested.into_iter().filter(|it| it.is_map_entry()).map(|it| it.full_name().to_owned())
+            nested
+                .into_iter()
+                .filter(|it| it.is_map_entry())
+                .map(|it| it.full_name().to_owned())
         });
         let (implied, declared): (BTreeSet<_>, _) = early.partition(|name| implied.contains(name));
         if is_bare_print && !implied.is_empty() {
-            return Self { is_old: true, ..Self::default() };
+            return Self {
+                is_old: true,
+                ..Self::default()
+            };
         }
-        Self { declared, implied, is_old: false }
+        Self {
+            declared,
+            implied,
+            is_old: false,
+        }
     }
 
     pub fn indexes(&self, message: &MessageDescriptor) -> Vec<usize> {
         let position = message.path().last().map_or(0, |last| *last as usize);
-        let Some(outer) = message.parent_message() else { return vec![position] };
-        let index = outer.child_messages().take(position).filter(|it| self.counts(it)).count();
+        let Some(outer) = message.parent_message() else {
+            return vec![position];
+        };
+        let index = outer
+            .child_messages()
+            .take(position)
+            .filter(|it| self.counts(it))
+            .count();
         [self.indexes(&outer), vec![index]].concat()
     }
 
-    pub fn message_at(&self, file: &FileDescriptor, indexes: &[usize]) -> Option<MessageDescriptor> {
+    pub fn message_at(
+        &self,
+        file: &FileDescriptor,
+        indexes: &[usize],
+    ) -> Option<MessageDescriptor> {
         let (first, rest) = indexes.split_first()?;
         // `messages().nth()` takes linear time.
-        let name = file.file_descriptor_proto().message_type.get(*first)?.name();
-        let outermost = file.parent_pool().get_message_by_name(&format!("{}.{name}", file.package_name()))?;
-        rest.iter().try_fold(outermost, |outer, index| self.read(&outer).into_iter().nth(*index)?)
+        let name = file
+            .file_descriptor_proto()
+            .message_type
+            .get(*first)?
+            .name();
+        let outermost = file
+            .parent_pool()
+            .get_message_by_name(&format!("{}.{name}", file.package_name()))?;
+        rest.iter().try_fold(outermost, |outer, index| {
+            self.read(&outer).into_iter().nth(*index)?
+        })
     }
 
     /// The FileDescriptorProto. Its readers count every entry, so the implied ones move to the end.
@@ -65,14 +93,22 @@ impl Numbering {
             return bytes;
         }
         // The pool has decoded the same bytes. Unlike the generated type, this one keeps custom options.
-        let mut proto = DynamicMessage::decode(FileDescriptorProto::default().descriptor(), &bytes[..])
-            .expect("a linked descriptor");
+        let mut proto =
+            DynamicMessage::decode(FileDescriptorProto::default().descriptor(), &bytes[..])
+                .expect("a linked descriptor");
         self.move_implied(&mut proto, "message_type", file.messages().collect());
         proto.encode_to_vec()
     }
 
-    fn move_implied(&self, proto: &mut DynamicMessage, field: &str, messages: Vec<MessageDescriptor>) {
-        let Some(Value::List(list)) = proto.get_field_by_name_mut(field) else { return };
+    fn move_implied(
+        &self,
+        proto: &mut DynamicMessage,
+        field: &str,
+        messages: Vec<MessageDescriptor>,
+    ) {
+        let Some(Value::List(list)) = proto.get_field_by_name_mut(field) else {
+            return;
+        };
         let mut last = Vec::new();
         for (mut value, message) in std::mem::take(list).into_iter().zip(messages) {
             if let Value::Message(inner) = &mut value {
@@ -94,7 +130,9 @@ impl Numbering {
     /// What writers mean by each index. An entry is never a record.
     fn written(&self, outer: &MessageDescriptor) -> Slots {
         let counted = outer.child_messages().filter(|it| self.counts(it));
-        counted.map(|it| Some(it).filter(|it| !it.is_map_entry())).collect()
+        counted
+            .map(|it| Some(it).filter(|it| !it.is_map_entry()))
+            .collect()
     }
 
     /// An index that names nothing is from a client with a fixed rule: Go's counts all entries, and JavaScript's none.
@@ -102,7 +140,8 @@ impl Numbering {
         let mut written = self.written(outer).into_iter();
         let mut records = outer.child_messages().filter(|it| !it.is_map_entry());
         let all = Self::default().written(outer).into_iter();
-        all.map(|nth| written.next().flatten().or(nth).or(records.next())).collect()
+        all.map(|nth| written.next().flatten().or(nth).or(records.next()))
+            .collect()
     }
 }
 
@@ -118,7 +157,8 @@ impl Schema {
             let is_kept = is_lookup || !self.declares_entries();
             return !ours.implied.is_empty() || (is_kept && is_read());
         }
-        self.is_found_in(stored, Numbering::written) || (is_lookup && theirs.declared.is_empty() && is_read())
+        self.is_found_in(stored, Numbering::written)
+            || (is_lookup && theirs.declared.is_empty() && is_read())
     }
 
     pub fn is_old(&self) -> bool {
@@ -135,14 +175,30 @@ impl Schema {
         (is_renumbered || self.numbering.is_old).then(|| format!("{NOTE}{}", self.bare))
     }
 
-    fn is_found_in(&self, stored: &Self, slots: fn(&Numbering, &MessageDescriptor) -> Slots) -> bool {
+    fn is_found_in(
+        &self,
+        stored: &Self,
+        slots: fn(&Numbering, &MessageDescriptor) -> Slots,
+    ) -> bool {
         declared(&self.file).all(|outer| {
-            let other = stored.file.parent_pool().get_message_by_name(outer.full_name());
-            let found = other.map(|it| slots(&stored.numbering, &it)).unwrap_or_default();
-            self.numbering.written(&outer).iter().enumerate().all(|(index, written)| {
-                let name = found.get(index).and_then(Option::as_ref).map(MessageDescriptor::name);
-                written.as_ref().is_none_or(|it| name == Some(it.name()))
-            })
+            let other = stored
+                .file
+                .parent_pool()
+                .get_message_by_name(outer.full_name());
+            let found = other
+                .map(|it| slots(&stored.numbering, &it))
+                .unwrap_or_default();
+            self.numbering
+                .written(&outer)
+                .iter()
+                .enumerate()
+                .all(|(index, written)| {
+                    let name = found
+                        .get(index)
+                        .and_then(Option::as_ref)
+                        .map(MessageDescriptor::name);
+                    written.as_ref().is_none_or(|it| name == Some(it.name()))
+                })
         })
     }
 }

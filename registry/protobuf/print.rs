@@ -17,7 +17,12 @@ const FIELD_NUMBER_MAX: i32 = (1 << 29) - 1;
 
 /// The maps' entries that are named in `spelled` are printed as messages.
 pub fn print(file: &FileDescriptor, spelled: &BTreeSet<String>) -> Result<String> {
-    let mut printer = Printer { file, spelled, out: String::new(), depth: 0 };
+    let mut printer = Printer {
+        file,
+        spelled,
+        out: String::new(),
+        depth: 0,
+    };
     printer.file()?;
     Ok(printer.out)
 }
@@ -26,7 +31,11 @@ pub fn print(file: &FileDescriptor, spelled: &BTreeSet<String>) -> Result<String
 pub fn sorted(lines: &mut std::str::Lines, key: fn(&str) -> &str) -> String {
     let mut statements = Vec::new();
     while let Some(line) = lines.next().map(str::trim).filter(|it| *it != "}") {
-        let block = if line.ends_with('{') { sorted(lines, key) + "}" } else { String::new() };
+        let block = if line.ends_with('{') {
+            sorted(lines, key) + "}"
+        } else {
+            String::new()
+        };
         statements.push(format!("{line}\n{block}"));
     }
     statements.sort_by(|a, b| key(a).cmp(key(b)));
@@ -57,17 +66,35 @@ struct Printer<'a> {
 impl Printer<'_> {
     fn file(&mut self) -> Result<()> {
         let (file, proto) = (self.file, self.file.file_descriptor_proto());
-        self.line(&format!("syntax = \"{}\";", proto.syntax.as_deref().unwrap_or("proto2")))?;
+        self.line(&format!(
+            "syntax = \"{}\";",
+            proto.syntax.as_deref().unwrap_or("proto2")
+        ))?;
         if !proto.package().is_empty() {
             self.line(&format!("package {};", proto.package()))?;
         }
         for (name, index) in proto.dependency.iter().zip(0..) {
-            let public = if proto.public_dependency.contains(&index) { "public " } else { "" };
-            let weak = if proto.weak_dependency.contains(&index) { "weak " } else { "" };
-            self.line(&format!("import {public}{weak}{};", quoted(name.as_bytes())))?;
+            let public = if proto.public_dependency.contains(&index) {
+                "public "
+            } else {
+                ""
+            };
+            let weak = if proto.weak_dependency.contains(&index) {
+                "weak "
+            } else {
+                ""
+            };
+            self.line(&format!(
+                "import {public}{weak}{};",
+                quoted(name.as_bytes())
+            ))?;
         }
         self.statements(&file.options())?;
-        self.rest(file.extensions().collect(), file.messages().collect(), file.enums().collect())?;
+        self.rest(
+            file.extensions().collect(),
+            file.messages().collect(),
+            file.enums().collect(),
+        )?;
         file.services().try_for_each(|it| self.service(&it))
     }
 
@@ -85,7 +112,13 @@ impl Printer<'_> {
             let proto = it.field_descriptor_proto();
             self.advance(proto, &it.kind(), &mut pending)?;
             self.open(&format!("extend {}", proto.extendee()))?;
-            self.field(proto, &it.kind(), &it.default_value(), &it.options(), &mut pending)?;
+            self.field(
+                proto,
+                &it.kind(),
+                &it.default_value(),
+                &it.options(),
+                &mut pending,
+            )?;
             self.close()?;
         }
         self.messages(pending.len(), &mut pending)?;
@@ -97,7 +130,11 @@ impl Printer<'_> {
         let mut pending = message.child_messages().collect();
         self.open(head)?;
         self.statements(&message.options())?;
-        for field in proto.field.iter().filter_map(|it| message.get_field(it.number() as u32)) {
+        for field in proto
+            .field
+            .iter()
+            .filter_map(|it| message.get_field(it.number() as u32))
+        {
             let oneof = real_oneof(&field);
             let fields: Vec<FieldDescriptor> = match &oneof {
                 Some(oneof) if oneof.fields().next().as_ref() != Some(&field) => continue,
@@ -125,31 +162,57 @@ impl Printer<'_> {
             }
         }
         for it in &proto.extension_range {
-            self.range("extensions", it.start(), it.end().saturating_sub(1), FIELD_NUMBER_MAX)?;
+            self.range(
+                "extensions",
+                it.start(),
+                it.end().saturating_sub(1),
+                FIELD_NUMBER_MAX,
+            )?;
         }
         for it in &proto.reserved_range {
-            self.range("reserved", it.start(), it.end().saturating_sub(1), FIELD_NUMBER_MAX)?;
+            self.range(
+                "reserved",
+                it.start(),
+                it.end().saturating_sub(1),
+                FIELD_NUMBER_MAX,
+            )?;
         }
         self.reserved(&proto.reserved_name)?;
-        self.rest(message.child_extensions().collect(), pending, message.child_enums().collect())?;
+        self.rest(
+            message.child_extensions().collect(),
+            pending,
+            message.child_enums().collect(),
+        )?;
         self.close()
     }
 
     /// Prints the messages that come before the one that a field declares.
-    fn advance(&mut self, field: &FieldDescriptorProto, kind: &Kind, pending: &mut Pending) -> Result<()> {
-        let count = self.declared_by(field, kind).and_then(|own| pending.iter().position(|it| it == own));
+    fn advance(
+        &mut self,
+        field: &FieldDescriptorProto,
+        kind: &Kind,
+        pending: &mut Pending,
+    ) -> Result<()> {
+        let count = self
+            .declared_by(field, kind)
+            .and_then(|own| pending.iter().position(|it| it == own));
         self.messages(count.unwrap_or(0), pending)
     }
 
     /// The message that the syntax of a group or a map would declare for this field.
-    fn declared_by<'k>(&self, field: &FieldDescriptorProto, kind: &'k Kind) -> Option<&'k MessageDescriptor> {
+    fn declared_by<'k>(
+        &self,
+        field: &FieldDescriptorProto,
+        kind: &'k Kind,
+    ) -> Option<&'k MessageDescriptor> {
         kind.as_message().filter(|it| {
             if field.r#type() == Type::Group {
                 return it.name().to_ascii_lowercase() == field.name();
             }
             it.is_map_entry()
                 && !self.spelled.contains(it.full_name())
-                && it.child_messages().len() + it.child_enums().len() + it.child_extensions().len() == 0
+                && it.child_messages().len() + it.child_enums().len() + it.child_extensions().len()
+                    == 0
                 && field.label() == Label::Repeated
                 && field.extendee.is_none()
                 && it.name() == camel_case(&format!("_{}Entry", field.name()))
@@ -157,7 +220,9 @@ impl Printer<'_> {
     }
 
     fn messages(&mut self, count: usize, pending: &mut Pending) -> Result<()> {
-        pending.drain(..count).try_for_each(|it| self.message(&format!("message {}", it.name()), &it))
+        pending
+            .drain(..count)
+            .try_for_each(|it| self.message(&format!("message {}", it.name()), &it))
     }
 
     fn field(
@@ -173,7 +238,10 @@ impl Printer<'_> {
             settings.insert(0, format!("default = {}", literal(default, kind)?));
         }
         if field.json_name() != camel_case(field.name()) {
-            settings.push(format!("json_name = {}", quoted(field.json_name().as_bytes())));
+            settings.push(format!(
+                "json_name = {}",
+                quoted(field.json_name().as_bytes())
+            ));
         }
         let label = match field.label() {
             Label::Repeated => "repeated ",
@@ -193,7 +261,11 @@ impl Printer<'_> {
                 own.map_entry_key_field().kind(),
                 type_name(&own.map_entry_value_field().kind())
             ),
-            None if is_group => return Err(format!("The group {kind:?} cannot be printed in its place.")),
+            None if is_group => {
+                return Err(format!(
+                    "The group {kind:?} cannot be printed in its place."
+                ));
+            }
             None => format!("{label}{}", type_name(kind)),
         };
         self.line(&format!("{head} {} {tail};", field.name()))
@@ -203,7 +275,11 @@ impl Printer<'_> {
         let proto = enumeration.enum_descriptor_proto();
         self.open(&format!("enum {}", proto.name()))?;
         self.statements(&enumeration.options())?;
-        for it in proto.value.iter().filter_map(|it| enumeration.get_value_by_name(it.name())) {
+        for it in proto
+            .value
+            .iter()
+            .filter_map(|it| enumeration.get_value_by_name(it.name()))
+        {
             self.line(&format!(
                 "{} = {}{};",
                 it.name(),
@@ -224,7 +300,11 @@ impl Printer<'_> {
         self.statements(&service.options())?;
         for method in service.methods() {
             let side = |streams, it: MessageDescriptor| {
-                format!("({}.{})", if streams { "stream " } else { "" }, it.full_name())
+                format!(
+                    "({}.{})",
+                    if streams { "stream " } else { "" },
+                    it.full_name()
+                )
             };
             let input = side(method.is_client_streaming(), method.input());
             let output = side(method.is_server_streaming(), method.output());
@@ -244,11 +324,15 @@ impl Printer<'_> {
     }
 
     fn reserved(&mut self, names: &[String]) -> Result<()> {
-        names.iter().try_for_each(|it| self.line(&format!("reserved {};", quoted(it.as_bytes()))))
+        names
+            .iter()
+            .try_for_each(|it| self.line(&format!("reserved {};", quoted(it.as_bytes()))))
     }
 
     fn statements(&mut self, options: &DynamicMessage) -> Result<()> {
-        self.options(options)?.iter().try_for_each(|it| self.line(&format!("option {it};")))
+        self.options(options)?
+            .iter()
+            .try_for_each(|it| self.line(&format!("option {it};")))
     }
 
     fn options(&self, options: &DynamicMessage) -> Result<Vec<String>> {
@@ -260,7 +344,10 @@ impl Printer<'_> {
     }
 
     fn open(&mut self, head: &str) -> Result<()> {
-        self.line(&format!("{}{head} {{", if self.depth == 0 { "\n" } else { "" }))?;
+        self.line(&format!(
+            "{}{head} {{",
+            if self.depth == 0 { "\n" } else { "" }
+        ))?;
         self.depth += 1;
         Ok(())
     }
@@ -277,24 +364,44 @@ impl Printer<'_> {
 }
 
 fn type_name(kind: &Kind) -> String {
-    format!("{}{kind:?}", if matches!(kind, Kind::Message(_) | Kind::Enum(_)) { "." } else { "" })
+    format!(
+        "{}{kind:?}",
+        if matches!(kind, Kind::Message(_) | Kind::Enum(_)) {
+            "."
+        } else {
+            ""
+        }
+    )
 }
 
 fn bracketed(settings: &[String]) -> String {
-    if settings.is_empty() { String::new() } else { format!(" [{}]", settings.join(", ")) }
+    if settings.is_empty() {
+        String::new()
+    } else {
+        format!(" [{}]", settings.join(", "))
+    }
 }
 
 /// An assignment for each value in a message of options. prost-reflect's text format has no fixed order for maps.
-fn settings(message: &DynamicMessage, sign: &str, extension: &dyn Fn(&str) -> String) -> Result<Vec<String>> {
+fn settings(
+    message: &DynamicMessage,
+    sign: &str,
+    extension: &dyn Fn(&str) -> String,
+) -> Result<Vec<String>> {
     if let Some(unknown) = message.unknown_fields().next() {
         let (number, owner) = (unknown.number(), message.descriptor());
-        return Err(format!("No import declares the option with the number {number} in {}.", owner.name()));
+        return Err(format!(
+            "No import declares the option with the number {number} in {}.",
+            owner.name()
+        ));
     }
     let fields = message.fields().map(|(it, value)| match it.kind() {
         Kind::Message(group) if it.is_group() => (group.name().to_owned(), it.kind(), value),
         kind => (it.name().to_owned(), kind, value),
     });
-    let extensions = message.extensions().map(|(it, value)| (extension(it.full_name()), it.kind(), value));
+    let extensions = message
+        .extensions()
+        .map(|(it, value)| (extension(it.full_name()), it.kind(), value));
     let (mut all, mut length) = (Vec::new(), 0);
     for (name, kind, value) in fields.chain(extensions) {
         let start = all.len();
@@ -308,7 +415,10 @@ fn settings(message: &DynamicMessage, sign: &str, extension: &dyn Fn(&str) -> St
             (Value::Map(map), Kind::Message(entry)) => {
                 for (key, value) in map {
                     let value = literal(value, &entry.map_entry_value_field().kind())?;
-                    add(format!("{{ key: {}, value: {value} }}", literal(&key.clone().into(), &kind)?))?;
+                    add(format!(
+                        "{{ key: {}, value: {value} }}",
+                        literal(&key.clone().into(), &kind)?
+                    ))?;
                 }
                 all[start..].sort();
             }
@@ -333,8 +443,13 @@ fn literal(value: &Value, kind: &Kind) -> Result<String> {
             let named = kind.as_enum().and_then(|it| it.get_value(*number));
             named.map_or_else(|| number.to_string(), |it| it.name().into())
         }
-        Value::Message(it) => format!("{{ {} }}", settings(it, ":", &|name| format!("[{name}]"))?.join(", ")),
-        Value::List(_) | Value::Map(_) => return Err("A repeated field cannot have a default value.".into()),
+        Value::Message(it) => format!(
+            "{{ {} }}",
+            settings(it, ":", &|name| format!("[{name}]"))?.join(", ")
+        ),
+        Value::List(_) | Value::Map(_) => {
+            return Err("A repeated field cannot have a default value.".into());
+        }
     })
 }
 

@@ -13,28 +13,37 @@ pub fn readable(mut bytes: &[u8], has_indexes: bool) -> Option<String> {
         read_indexes(&mut bytes)?;
     }
     let mut out = Decoder::default();
-    let entries = out.budget.entries(&[bytes]).ok().filter(|it| !it.is_empty())?;
+    let entries = out
+        .budget
+        .entries(&[bytes])
+        .ok()
+        .filter(|it| !it.is_empty())?;
     message(&mut out, &entries).and_then(|()| out.finish()).ok()
 }
 
 fn message(out: &mut Decoder, entries: &[Entry]) -> Result<(), Misfit> {
     out.nested(b"{}", &mut |out| {
-        entries.chunk_by(|a, b| a.number == b.number).try_for_each(|own| {
-            out.key(&own[0].number.to_string())?;
-            match own {
-                [one] => value(out, one),
-                _ => out.nested(b"[]", &mut |out| own.iter().try_for_each(|it| value(out, it))),
-            }
-        })
+        entries
+            .chunk_by(|a, b| a.number == b.number)
+            .try_for_each(|own| {
+                out.key(&own[0].number.to_string())?;
+                match own {
+                    [one] => value(out, one),
+                    _ => out.nested(b"[]", &mut |out| {
+                        own.iter().try_for_each(|it| value(out, it))
+                    }),
+                }
+            })
     })
 }
 
 fn value(out: &mut Decoder, entry: &Entry) -> Result<(), Misfit> {
     let bits = bits(entry.value, entry.wire);
     let text = |allowed: &str| {
-        str::from_utf8(entry.value)
-            .ok()
-            .filter(|text| text.chars().all(|it| !it.is_control() || allowed.contains(it)))
+        str::from_utf8(entry.value).ok().filter(|text| {
+            text.chars()
+                .all(|it| !it.is_control() || allowed.contains(it))
+        })
     };
     match entry.wire {
         WireType::Varint => out.put(&(bits as i64)),
@@ -44,9 +53,14 @@ fn value(out: &mut Decoder, entry: &Entry) -> Result<(), Misfit> {
         // A line feed is also the most common tag, so such text comes second.
         _ => match out.budget.entries(&[entry.value]) {
             Ok(entries) => message(out, &entries),
-            Err(_) => {
-                out.value(if text("\t\n\r").is_some() { &Kind::String } else { &Kind::Bytes }, entry.value)
-            }
+            Err(_) => out.value(
+                if text("\t\n\r").is_some() {
+                    &Kind::String
+                } else {
+                    &Kind::Bytes
+                },
+                entry.value,
+            ),
         },
     }
 }

@@ -27,7 +27,11 @@ pub struct Budget(usize);
 impl Budget {
     pub fn spend(&mut self, steps: usize) -> Result<()> {
         self.0 = self.0.saturating_add(steps);
-        if self.0 > STEPS_MAX { Err("the record has too many fields".into()) } else { Ok(()) }
+        if self.0 > STEPS_MAX {
+            Err("the record has too many fields".into())
+        } else {
+            Ok(())
+        }
     }
 
     /// The fields of a message by number, and then in the order of their bytes. A message may come in several parts.
@@ -64,13 +68,20 @@ impl Budget {
             }
             _ => take(rest, wire)?,
         };
-        Ok(Some(Entry { number, wire, value, whole: &start[..start.len() - rest.len()] }))
+        Ok(Some(Entry {
+            number,
+            wire,
+            value,
+            whole: &start[..start.len() - rest.len()],
+        }))
     }
 }
 
 pub fn nesting(depth: usize) -> Result<()> {
     if depth > DEPTH_MAX {
-        Err(format!("the record is nested more than {DEPTH_MAX} levels deep"))
+        Err(format!(
+            "the record is nested more than {DEPTH_MAX} levels deep"
+        ))
     } else {
         Ok(())
     }
@@ -86,10 +97,13 @@ pub fn take<'a>(rest: &mut &'a [u8], wire: WireType) -> Result<&'a [u8]> {
         }
         WireType::ThirtyTwoBit => 4,
         WireType::SixtyFourBit => 8,
-        WireType::LengthDelimited => {
-            decode_varint(rest).ok().and_then(|it| it.try_into().ok()).ok_or(TRUNCATED)?
+        WireType::LengthDelimited => decode_varint(rest)
+            .ok()
+            .and_then(|it| it.try_into().ok())
+            .ok_or(TRUNCATED)?,
+        WireType::StartGroup | WireType::EndGroup => {
+            return Err("a group ends that has not begun".into());
         }
-        WireType::StartGroup | WireType::EndGroup => return Err("a group ends that has not begun".into()),
     };
     Ok(rest.split_off(..length).ok_or(TRUNCATED)?)
 }
@@ -98,7 +112,10 @@ pub fn take<'a>(rest: &mut &'a [u8], wire: WireType) -> Result<&'a [u8]> {
 pub fn bits(mut value: &[u8], wire: WireType) -> u64 {
     match wire {
         WireType::Varint if !value.is_empty() => decode_varint(&mut value).unwrap_or(0),
-        _ => value.iter().take(8).rfold(0, |high, low| high << 8 | u64::from(*low)),
+        _ => value
+            .iter()
+            .take(8)
+            .rfold(0, |high, low| high << 8 | u64::from(*low)),
     }
 }
 
@@ -120,6 +137,9 @@ pub fn read_indexes(rest: &mut &[u8]) -> Option<Vec<usize>> {
 pub fn indexes(path: &[usize]) -> Vec<u8> {
     let path = if path == [0] { &[] } else { path };
     let mut out = Vec::new();
-    [path.len()].iter().chain(path).for_each(|it| encode_varint(*it as u64 * 2, &mut out));
+    [path.len()]
+        .iter()
+        .chain(path)
+        .for_each(|it| encode_varint(*it as u64 * 2, &mut out));
     out
 }

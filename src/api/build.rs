@@ -67,7 +67,11 @@ fn script() -> String {
             script += &format!("const {local} = $load('{from}').{name};\n");
             pending.push(from);
         }
-        script += &format!("{}return {{ {} }}\n}},\n", module.body, module.exports.join(", "));
+        script += &format!(
+            "{}return {{ {} }}\n}},\n",
+            module.body,
+            module.exports.join(", ")
+        );
     }
     script + "}\n" + &SCRIPTS.map(read).concat()
 }
@@ -81,13 +85,18 @@ fn definition((path, name): Export, parsed: &mut BTreeMap<String, Module>) -> Ex
     if let Some(export) = module.reexports.get(&name).cloned() {
         return definition(export, parsed);
     }
-    assert!(module.exports.contains(&name), "{path} does not export {name}");
+    assert!(
+        module.exports.contains(&name),
+        "{path} does not export {name}"
+    );
     (path, name)
 }
 
 fn parse(path: &str) -> Module {
-    let folder =
-        SOURCES.iter().find(|folder| Path::new(folder).is_dir()).expect("www/sdk is in the checkout");
+    let folder = SOURCES
+        .iter()
+        .find(|folder| Path::new(folder).is_dir())
+        .expect("www/sdk is in the checkout");
     let text = read(&format!("{folder}/{path}"));
     let mut module = Module::default();
     let mut lines = text.lines();
@@ -99,8 +108,12 @@ fn parse(path: &str) -> Module {
             }
             let bindings = bindings(path, &statement)
                 .unwrap_or_else(|| panic!("{path}: the Rust API cannot load `{statement}`"));
-            if line.starts_with("import") { &mut module.imports } else { &mut module.reexports }
-                .extend(bindings);
+            if line.starts_with("import") {
+                &mut module.imports
+            } else {
+                &mut module.reexports
+            }
+            .extend(bindings);
             continue;
         }
         if let Some(declaration) = line.strip_prefix("export ") {
@@ -118,17 +131,32 @@ fn parse(path: &str) -> Module {
 fn bindings(path: &str, statement: &str) -> Option<Vec<(String, Export)>> {
     let (names, from) = statement.split_once(' ')?.1.split_once(" from ")?;
     let from = resolve(path, from.trim_matches('\'')).filter(|_| !names.contains('*'))?;
-    let (default, named) = names.trim_end_matches('}').split_once('{').unwrap_or((names, ""));
-    let named = named.split(',').map(str::trim).map(|name| name.split_once(" as ").unwrap_or((name, name)));
-    let all =
-        named.chain([("default", default.trim_end_matches(", "))]).filter(|(_, local)| !local.is_empty());
-    Some(all.map(|(name, local)| (local.to_owned(), (from.clone(), name.to_owned()))).collect())
+    let (default, named) = names
+        .trim_end_matches('}')
+        .split_once('{')
+        .unwrap_or((names, ""));
+    let named = named
+        .split(',')
+        .map(str::trim)
+        .map(|name| name.split_once(" as ").unwrap_or((name, name)));
+    let all = named
+        .chain([("default", default.trim_end_matches(", "))])
+        .filter(|(_, local)| !local.is_empty());
+    Some(
+        all.map(|(name, local)| (local.to_owned(), (from.clone(), name.to_owned())))
+            .collect(),
+    )
 }
 
 fn declared_name(declaration: &str) -> Option<&str> {
     let (keyword, rest) = declaration.trim_start_matches("async ").split_once(' ')?;
-    let name = rest.split([' ', '(']).next().filter(|name| !name.starts_with(['[', '{']))?;
-    ["const", "class", "function", "function*"].contains(&keyword).then_some(name)
+    let name = rest
+        .split([' ', '('])
+        .next()
+        .filter(|name| !name.starts_with(['[', '{']))?;
+    ["const", "class", "function", "function*"]
+        .contains(&keyword)
+        .then_some(name)
 }
 
 /// `None` for an npm package.

@@ -45,7 +45,13 @@ pub enum ErrorKind {
 impl Error {
     #[cfg(any(feature = "web", not(target_arch = "wasm32")))]
     pub(crate) fn new(kind: ErrorKind, message: impl ToString) -> Self {
-        Self { kind, message: message.to_string(), code: None, is_retriable: false, outcomes: Vec::new() }
+        Self {
+            kind,
+            message: message.to_string(),
+            code: None,
+            is_retriable: false,
+            outcomes: Vec::new(),
+        }
     }
 
     #[cfg(any(feature = "web", not(target_arch = "wasm32")))]

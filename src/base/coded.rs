@@ -34,31 +34,58 @@ macro_rules! coded {
 
 impl Coded {
     /// Puts each value in the place of its `{name}` in `template`.
-    pub fn new(code: &'static str, template: &str, values: &[(&'static str, &dyn fmt::Display)]) -> Self {
-        let values: Vec<_> = values.iter().map(|(name, value)| (*name, value.to_string())).collect();
+    pub fn new(
+        code: &'static str,
+        template: &str,
+        values: &[(&'static str, &dyn fmt::Display)],
+    ) -> Self {
+        let values: Vec<_> = values
+            .iter()
+            .map(|(name, value)| (*name, value.to_string()))
+            .collect();
         let mut text = String::new();
         for (index, part) in template.split(['{', '}']).enumerate() {
-            let value = values.iter().find(|(name, _)| index % 2 == 1 && *name == part);
+            let value = values
+                .iter()
+                .find(|(name, _)| index % 2 == 1 && *name == part);
             text.push_str(value.map_or(part, |(_, value)| value));
         }
-        Self { code: code.into(), values, text, cause: None }
+        Self {
+            code: code.into(),
+            values,
+            text,
+            cause: None,
+        }
     }
 
     /// A sentence that has no code, such as a browser's or a client's.
     pub fn other(text: impl Into<String>) -> Self {
-        Self { code: "other".into(), values: Vec::new(), text: text.into(), cause: None }
+        Self {
+            code: "other".into(),
+            values: Vec::new(),
+            text: text.into(),
+            cause: None,
+        }
     }
 
     /// Adds the cause, behind a colon.
     pub fn because(self, cause: Coded) -> Self {
-        Self { text: format!("{self}: {cause}"), cause: Some(Box::new(cause)), ..self }
+        Self {
+            text: format!("{self}: {cause}"),
+            cause: Some(Box::new(cause)),
+            ..self
+        }
     }
 
     /// Adds the reason that a client gave, in parentheses, unless it is empty.
     pub fn noting(self, note: &str) -> Self {
         match note {
             "" => self,
-            _ => Self { text: format!("{self} ({note})"), cause: Some(Box::new(Self::other(note))), ..self },
+            _ => Self {
+                text: format!("{self} ({note})"),
+                cause: Some(Box::new(Self::other(note))),
+                ..self
+            },
         }
     }
 }
@@ -70,7 +97,10 @@ impl fmt::Display for Coded {
 }
 
 /// As a struct, because a map would become a `Map` in JavaScript, which has no JSON.
-fn as_object<S: Serializer>(values: &[(&'static str, String)], serializer: S) -> Result<S::Ok, S::Error> {
+fn as_object<S: Serializer>(
+    values: &[(&'static str, String)],
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
     let mut object = serializer.serialize_struct("Values", values.len())?;
     for (name, value) in values {
         object.serialize_field(name, value)?;
@@ -83,9 +113,13 @@ mod tests {
     #[test]
     fn a_value_is_put_in_as_it_is_and_a_cause_follows() {
         let id = "{ms}";
-        let coded = coded!("timedOut", "{id} after {ms} ms", id, ms = 5).because(coded!("quota", "ms"));
+        let coded =
+            coded!("timedOut", "{id} after {ms} ms", id, ms = 5).because(coded!("quota", "ms"));
         assert_eq!(coded.text, "{ms} after 5 ms: ms");
-        assert_eq!(coded.values, [("id", "{ms}".to_owned()), ("ms", "5".to_owned())]);
+        assert_eq!(
+            coded.values,
+            [("id", "{ms}".to_owned()), ("ms", "5".to_owned())]
+        );
         assert_eq!(coded.cause.map(|cause| cause.code), Some("quota".into()));
     }
 }

@@ -4,8 +4,8 @@
 use serde::Serialize;
 
 use crate::types::{
-    BrokerId, Generation, LeaderEpoch, Offset, PartitionEpoch, PartitionIndex, ProducerEpoch, ProducerId,
-    TopicName, TopicPartition,
+    BrokerId, Generation, LeaderEpoch, Offset, PartitionEpoch, PartitionIndex, ProducerEpoch,
+    ProducerId, TopicName, TopicPartition,
 };
 
 /// An event of a broker. Most events are discrete, and each one is sent to the page. A frequent event reports a current
@@ -14,7 +14,11 @@ use crate::types::{
 /// The host adds `at`, `broker`, and `frequent: true` to the fields of an event, so no event may have fields of these
 /// names. After a change, run `node scripts/event-types.mjs`: it generates the types for JavaScript from this file.
 #[derive(Debug, Clone, PartialEq, Serialize)]
-#[serde(tag = "type", rename_all = "camelCase", rename_all_fields = "camelCase")]
+#[serde(
+    tag = "type",
+    rename_all = "camelCase",
+    rename_all_fields = "camelCase"
+)]
 pub enum ClusterEvent {
     /// This node's role in the Raft quorum changed.
     QuorumRole {
@@ -457,27 +461,48 @@ impl ClusterEvent {
     /// are frequent.
     pub fn state_key(&self) -> Option<StateKey> {
         let (kind, topic, partition, client) = match self {
-            ClusterEvent::PartitionProgress { topic, partition, .. } => {
-                (StateKind::Progress, topic, partition, "")
-            }
-            ClusterEvent::LogSegments { topic, partition, .. } => (StateKind::Segments, topic, partition, ""),
-            ClusterEvent::LogCompacting { topic, partition, .. } => {
-                (StateKind::Compacting, topic, partition, "")
-            }
-            ClusterEvent::ConsumerFetched { client_id, topic, partition, .. } => {
-                (StateKind::Fetched, topic, partition, client_id.as_str())
-            }
-            ClusterEvent::OffsetsCommitted { group, topic, partition, .. } => {
-                (StateKind::Committed, topic, partition, group.as_str())
-            }
-            ClusterEvent::SharedRecords { group, topic, partition, .. } => {
-                (StateKind::Shared, topic, partition, group.as_str())
-            }
+            ClusterEvent::PartitionProgress {
+                topic, partition, ..
+            } => (StateKind::Progress, topic, partition, ""),
+            ClusterEvent::LogSegments {
+                topic, partition, ..
+            } => (StateKind::Segments, topic, partition, ""),
+            ClusterEvent::LogCompacting {
+                topic, partition, ..
+            } => (StateKind::Compacting, topic, partition, ""),
+            ClusterEvent::ConsumerFetched {
+                client_id,
+                topic,
+                partition,
+                ..
+            } => (StateKind::Fetched, topic, partition, client_id.as_str()),
+            ClusterEvent::OffsetsCommitted {
+                group,
+                topic,
+                partition,
+                ..
+            } => (StateKind::Committed, topic, partition, group.as_str()),
+            ClusterEvent::SharedRecords {
+                group,
+                topic,
+                partition,
+                ..
+            } => (StateKind::Shared, topic, partition, group.as_str()),
             ClusterEvent::TransactionState { id, .. } => {
-                return Some(StateKey(PartitionIndex(0), StateKind::Transaction, None, id.clone()));
+                return Some(StateKey(
+                    PartitionIndex(0),
+                    StateKind::Transaction,
+                    None,
+                    id.clone(),
+                ));
             }
             _ => return None,
         };
-        Some(StateKey(*partition, kind, Some(topic.clone()), client.to_owned()))
+        Some(StateKey(
+            *partition,
+            kind,
+            Some(topic.clone()),
+            client.to_owned(),
+        ))
     }
 }

@@ -67,7 +67,8 @@ pub struct SortedSet<T> {
 /// The entries of a map.
 pub type Iter<'a, K, V> = std::iter::Map<Borrowed<'a, (K, V)>, fn(&'a (K, V)) -> (&'a K, &'a V)>;
 /// The entries of a map, with mutable values.
-pub type IterMut<'a, K, V> = std::iter::Map<Mutable<'a, (K, V)>, fn(&'a mut (K, V)) -> (&'a K, &'a mut V)>;
+pub type IterMut<'a, K, V> =
+    std::iter::Map<Mutable<'a, (K, V)>, fn(&'a mut (K, V)) -> (&'a K, &'a mut V)>;
 /// The items of a set.
 pub type SetIter<'a, T> = std::iter::Map<Borrowed<'a, (T, ())>, fn(&'a (T, ())) -> &'a T>;
 
@@ -101,13 +102,22 @@ thread_local! {
 /// `runs`: the number of runs before the last one. `probe` gives the length of a run, and compares its entry at an index, or else
 /// its last one, with the wanted key.
 #[inline]
-fn locate(hint: &Hint, len: usize, runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Found {
+fn locate(
+    hint: &Hint,
+    len: usize,
+    runs: usize,
+    probe: &dyn Fn(usize, usize) -> (usize, Ordering),
+) -> Found {
     #[cfg(feature = "counters")]
     SEARCHES.set(SEARCHES.get() + 1);
     if len == 0 {
         return (0, Err(0));
     }
-    let found = if len < NEAR_FROM { None } else { near(hint.0.load(Relaxed), runs, probe) };
+    let found = if len < NEAR_FROM {
+        None
+    } else {
+        near(hint.0.load(Relaxed), runs, probe)
+    };
     let found = match found {
         Some(found) => found,
         None => anywhere(runs, probe),
@@ -119,7 +129,11 @@ fn locate(hint: &Hint, len: usize, runs: usize, probe: &dyn Fn(usize, usize) -> 
 
 /// `None` unless the key is at `hint` or soon after it, within that run.
 #[inline(always)]
-fn near(hint: usize, runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Option<Found> {
+fn near(
+    hint: usize,
+    runs: usize,
+    probe: &dyn Fn(usize, usize) -> (usize, Ordering),
+) -> Option<Found> {
     let (run, at) = (hint / RUN_MAX, hint % RUN_MAX);
     if run > runs {
         return None;
@@ -137,7 +151,10 @@ fn near(hint: usize, runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Orderi
             Ordering::Equal => return Some((run, Ok(last))),
             Ordering::Greater => {
                 let found = search(last - from, |step| probe(run, from + step).1);
-                return Some((run, found.map(|step| from + step).map_err(|step| from + step)));
+                return Some((
+                    run,
+                    found.map(|step| from + step).map_err(|step| from + step),
+                ));
             }
         }
     }
@@ -174,7 +191,10 @@ fn search(length: usize, compare: impl Fn(usize) -> Ordering) -> Result<usize, u
 pub fn sort_short<T>(items: &mut [T], before: impl Fn(&T, &T) -> bool) {
     if items.len() > SHORT_MAX {
         let swaps = sorting_swaps(items.len(), &|a, b| before(&items[a], &items[b]));
-        return swaps.into_iter().enumerate().for_each(|(at, other)| items.swap(at, other));
+        return swaps
+            .into_iter()
+            .enumerate()
+            .for_each(|(at, other)| items.swap(at, other));
     }
     for end in 1..items.len() {
         let mut at = end;
@@ -194,8 +214,12 @@ fn sorting_swaps(length: usize, before: &dyn Fn(usize, usize) -> bool) -> Vec<us
         for both in order.chunks(2 * width) {
             let (left, mut right) = both.split_at(width.min(both.len()));
             for item in left {
-                let (earlier, later) =
-                    right.split_at(right.iter().take_while(|other| before(**other, *item)).count());
+                let (earlier, later) = right.split_at(
+                    right
+                        .iter()
+                        .take_while(|other| before(**other, *item))
+                        .count(),
+                );
                 merged.extend_from_slice(earlier);
                 merged.push(*item);
                 right = later;
@@ -206,7 +230,8 @@ fn sorting_swaps(length: usize, before: &dyn Fn(usize, usize) -> bool) -> Vec<us
         width *= 2;
     }
     // Earlier swaps have moved some items: `places` has the index of each item, `items` the item at each index.
-    let (mut places, mut items): (Vec<usize>, Vec<usize>) = ((0..length).collect(), (0..length).collect());
+    let (mut places, mut items): (Vec<usize>, Vec<usize>) =
+        ((0..length).collect(), (0..length).collect());
     for (at, wanted) in order.iter_mut().enumerate() {
         *wanted = places[*wanted];
         places[items[at]] = *wanted;
@@ -218,7 +243,12 @@ fn sorting_swaps(length: usize, before: &dyn Fn(usize, usize) -> bool) -> Vec<us
 impl<K, V> SortedMap<K, V> {
     /// An empty map.
     pub const fn new() -> Self {
-        Self { runs: Vec::new(), last: Vec::new(), len: 0, hint: Hint(AtomicUsize::new(0)) }
+        Self {
+            runs: Vec::new(),
+            last: Vec::new(),
+            len: 0,
+            hint: Hint(AtomicUsize::new(0)),
+        }
     }
 
     /// Number of entries.
@@ -287,7 +317,12 @@ impl<K, V> SortedMap<K, V> {
     }
 
     fn entries_mut(&mut self) -> Mutable<'_, (K, V)> {
-        Entries::new([].iter_mut(), self.runs.iter_mut(), self.last.iter_mut(), self.len)
+        Entries::new(
+            [].iter_mut(),
+            self.runs.iter_mut(),
+            self.last.iter_mut(),
+            self.len,
+        )
     }
 
     fn run(&self, run: usize) -> &[(K, V)] {
@@ -329,10 +364,18 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        locate(&self.hint, self.len, self.runs.len(), &|run, at| match self.run(run) {
-            [] => (0, Ordering::Less),
-            entries @ [.., last] => (entries.len(), entries.get(at).unwrap_or(last).0.borrow().cmp(key)),
-        })
+        locate(
+            &self.hint,
+            self.len,
+            self.runs.len(),
+            &|run, at| match self.run(run) {
+                [] => (0, Ordering::Less),
+                entries @ [.., last] => (
+                    entries.len(),
+                    entries.get(at).unwrap_or(last).0.borrow().cmp(key),
+                ),
+            },
+        )
     }
 
     /// The value of a key.
@@ -402,14 +445,21 @@ impl<K: Ord, V> SortedMap<K, V> {
     /// The entry of a key, for reading or inserting its value.
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
         let found = self.find(&key);
-        Entry { map: self, key, found }
+        Entry {
+            map: self,
+            key,
+            found,
+        }
     }
 
     /// The entries from a key on, in order.
     pub fn range(&self, keys: RangeFrom<K>) -> Iter<'_, K, V> {
         let (run, Ok(from) | Err(from)) = self.find(&keys.start);
         let first = &self.run(run)[from..];
-        let (runs, last) = self.runs.get(run + 1..).map_or((&[][..], &[][..]), |runs| (runs, &self.last[..]));
+        let (runs, last) = self
+            .runs
+            .get(run + 1..)
+            .map_or((&[][..], &[][..]), |runs| (runs, &self.last[..]));
         let len = first.len() + runs.iter().map(Vec::len).sum::<usize>() + last.len();
         Entries::new(first.iter(), runs.iter(), last.iter(), len).map(entry)
     }
@@ -441,7 +491,9 @@ impl<'a, K, V> Entry<'a, K, V> {
 impl<T> SortedSet<T> {
     /// An empty set.
     pub const fn new() -> Self {
-        Self { items: SortedMap::new() }
+        Self {
+            items: SortedMap::new(),
+        }
     }
 
     /// Number of items.
@@ -505,7 +557,11 @@ impl<T: Ord> SortedSet<T> {
 
 impl<K: PartialEq, V: PartialEq> PartialEq for SortedMap<K, V> {
     fn eq(&self, other: &Self) -> bool {
-        self.len == other.len && self.entries().zip(other.entries()).all(|(own, other)| own == other)
+        self.len == other.len
+            && self
+                .entries()
+                .zip(other.entries())
+                .all(|(own, other)| own == other)
     }
 }
 
@@ -582,7 +638,12 @@ impl<K, V> IntoIterator for SortedMap<K, V> {
     type IntoIter = Owned<(K, V)>;
 
     fn into_iter(self) -> Self::IntoIter {
-        Entries::new(Vec::new().into_iter(), self.runs.into_iter(), self.last.into_iter(), self.len)
+        Entries::new(
+            Vec::new().into_iter(),
+            self.runs.into_iter(),
+            self.last.into_iter(),
+            self.len,
+        )
     }
 }
 

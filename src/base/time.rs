@@ -58,7 +58,11 @@ impl Skew {
     /// The skew after a reading of the wall clock between two of the monotonic clock. The thread may have waited between them.
     pub fn after_reading(self, before: Instant, date: Instant, after: Instant) -> Skew {
         let expected = self.date(before) - Self::TOLERANCE..=self.date(after) + Self::TOLERANCE;
-        if expected.contains(&date) { self } else { Skew::between(after, date) }
+        if expected.contains(&date) {
+            self
+        } else {
+            Skew::between(after, date)
+        }
     }
 
     /// The date at a time of the monotonic clock.
@@ -68,7 +72,11 @@ impl Skew {
 
     /// The time of the monotonic clock at a date. The latest possible date stands for never, and stays as it is.
     pub fn instant(self, date: Instant) -> Instant {
-        if date.0 == u64::MAX { date } else { Instant(date.0.saturating_add_signed(self.0.saturating_neg())) }
+        if date.0 == u64::MAX {
+            date
+        } else {
+            Instant(date.0.saturating_add_signed(self.0.saturating_neg()))
+        }
     }
 }
 
@@ -95,7 +103,10 @@ pub struct Timers<K> {
 
 impl<K: Ord + Clone> Default for Timers<K> {
     fn default() -> Self {
-        Self { by_key: SortedMap::new(), by_time: SortedSet::new() }
+        Self {
+            by_key: SortedMap::new(),
+            by_time: SortedSet::new(),
+        }
     }
 }
 
@@ -125,7 +136,11 @@ impl<K: Ord + Clone> Timers<K> {
         for at in self.by_key.values_mut() {
             *at = *at + by;
         }
-        self.by_time = self.by_key.iter().map(|(key, at)| (*at, key.clone())).collect();
+        self.by_time = self
+            .by_key
+            .iter()
+            .map(|(key, at)| (*at, key.clone()))
+            .collect();
     }
 
     /// `key`'s deadline.
@@ -171,7 +186,9 @@ mod tests {
     #[test]
     fn the_skew_follows_jumps_but_neither_rounding_nor_a_thread_that_waits() {
         let read = |before, date, after| {
-            Skew::default().after_reading(Instant(before), Instant(date), Instant(after)).date(Instant(after))
+            Skew::default()
+                .after_reading(Instant(before), Instant(date), Instant(after))
+                .date(Instant(after))
         };
         assert_eq!(read(5000, 5100, 5000), Instant(5000));
         assert_eq!(read(5000, 5000, 9000), Instant(9000));
@@ -185,7 +202,10 @@ mod tests {
         timers.set("a", Instant(5));
         timers.set("b", Instant(7));
         timers.postpone(Duration::from_millis(10));
-        assert_eq!((timers.next(), timers.deadline(&"b")), (Some(Instant(15)), Some(Instant(17))));
+        assert_eq!(
+            (timers.next(), timers.deadline(&"b")),
+            (Some(Instant(15)), Some(Instant(17)))
+        );
         assert_eq!(timers.pop_due(Instant(16)), Some("a"));
         assert_eq!(timers.pop_due(Instant(16)), None);
     }

@@ -121,7 +121,11 @@ pub struct TopicName(Arc<str>);
 /// As the texts. Most comparisons are of clones, and so need no `memcmp`.
 impl Ord for TopicName {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        if Arc::ptr_eq(&self.0, &other.0) { std::cmp::Ordering::Equal } else { self.0.cmp(&other.0) }
+        if Arc::ptr_eq(&self.0, &other.0) {
+            std::cmp::Ordering::Equal
+        } else {
+            self.0.cmp(&other.0)
+        }
     }
 }
 
@@ -168,7 +172,10 @@ pub struct TopicPartition {
 impl TopicPartition {
     /// `topic`-`partition`.
     pub fn new(topic: impl Into<TopicName>, partition: i32) -> Self {
-        Self { topic: topic.into(), partition: PartitionIndex(partition) }
+        Self {
+            topic: topic.into(),
+            partition: PartitionIndex(partition),
+        }
     }
 }
 
@@ -196,9 +203,15 @@ pub struct LogId {
 
 impl LogId {
     /// The Raft log `__cluster_metadata-0`.
-    pub const METADATA: LogId = LogId { topic_id: TopicId::METADATA, partition: PartitionIndex(0) };
+    pub const METADATA: LogId = LogId {
+        topic_id: TopicId::METADATA,
+        partition: PartitionIndex(0),
+    };
     /// Not a partition: the id under which the metadata log's snapshots are stored (format: `quorum/snapshot.rs`).
-    pub const SNAPSHOTS: LogId = LogId { topic_id: TopicId::METADATA, partition: PartitionIndex(1) };
+    pub const SNAPSHOTS: LogId = LogId {
+        topic_id: TopicId::METADATA,
+        partition: PartitionIndex(1),
+    };
 }
 
 /// By topic id, then by partition. Most comparisons are within a topic, and so need no `memcmp`.
@@ -262,8 +275,13 @@ pub enum Compression {
 
 impl Compression {
     /// All codecs, in the order of their bits.
-    pub const ALL: [Compression; 5] =
-        [Compression::None, Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd];
+    pub const ALL: [Compression; 5] = [
+        Compression::None,
+        Compression::Gzip,
+        Compression::Snappy,
+        Compression::Lz4,
+        Compression::Zstd,
+    ];
 
     /// The codec in the lowest three bits of a batch's attributes.
     pub fn from_bits(bits: i16) -> Option<Compression> {
@@ -284,7 +302,9 @@ impl Compression {
 
     /// The codec with this name in `compression.type`.
     pub fn named(name: &str) -> Option<Compression> {
-        Compression::ALL.into_iter().find(|codec| codec.name() == name)
+        Compression::ALL
+            .into_iter()
+            .find(|codec| codec.name() == name)
     }
 
     fn name(self) -> &'static str {
@@ -317,7 +337,11 @@ pub fn topic_name_fault(name: &str) -> Option<Coded> {
     let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
     Some(match name {
         "" => coded!("topicNameEmpty", "Topic name is invalid: it is empty."),
-        "." | ".." => coded!("topicNameDots", "Topic name is invalid: '{name}' is not allowed.", name),
+        "." | ".." => coded!(
+            "topicNameDots",
+            "Topic name is invalid: '{name}' is not allowed.",
+            name
+        ),
         _ if name.len() > NAME_LENGTH_MAX => coded!(
             "topicNameLong",
             "Topic name is invalid: it is longer than {max} characters.",

@@ -70,7 +70,11 @@ mod native {
                 continue;
             }
             let value = words.next().ok_or(format!("{name} needs a value"))?;
-            let number = || value.parse::<u64>().map_err(|_| format!("{name}: {value} is not a number"));
+            let number = || {
+                value
+                    .parse::<u64>()
+                    .map_err(|_| format!("{name}: {value} is not a number"))
+            };
             match name.as_str() {
                 "--first" => read.first = number()?,
                 "--seeds" => read.seeds = number()?,
@@ -81,7 +85,8 @@ mod native {
                 "--faults" if value == "none" => read.faults = Some(Vec::new()),
                 "--faults" => {
                     let numbers = value.split(',').map(str::parse).collect::<Result<_, _>>();
-                    read.faults = Some(numbers.map_err(|_| format!("{name}: {value} is not a list"))?);
+                    read.faults =
+                        Some(numbers.map_err(|_| format!("{name}: {value} is not a list"))?);
                 }
                 _ => return Err(format!("unknown argument {name}")),
             }
@@ -154,8 +159,15 @@ mod native {
             minutes * 60.0,
             digest.into_inner()
         );
-        println!("{done} seeds, {events} events, {} violations", failures.len());
-        if failures.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+        println!(
+            "{done} seeds, {events} events, {} violations",
+            failures.len()
+        );
+        if failures.is_empty() {
+            ExitCode::SUCCESS
+        } else {
+            ExitCode::FAILURE
+        }
     }
 
     fn run(seed: u64, arguments: &Arguments, is_traced: bool) -> Ran {
@@ -173,24 +185,66 @@ mod native {
         let failure = outcome.violation.is_some().then(|| {
             let failure = shrink_full(&drawn, numbers, outcome.clone());
             let trace_lines = arguments.trace_lines.unwrap_or(failure.trace_lines);
-            Failure { trace_lines, ..failure }.to_string()
+            Failure {
+                trace_lines,
+                ..failure
+            }
+            .to_string()
         });
-        let tabmq::sim::Outcome { events, digest, duration, trace, .. } = outcome;
-        Ran { events, digest, duration, reached, trace, failure }
+        let tabmq::sim::Outcome {
+            events,
+            digest,
+            duration,
+            trace,
+            ..
+        } = outcome;
+        Ran {
+            events,
+            digest,
+            duration,
+            reached,
+            trace,
+            failure,
+        }
     }
 
     fn run_queues(seed: u64, arguments: &Arguments, is_traced: bool) -> Ran {
         let drawn = queues::Plan::draw(seed);
-        let numbers = arguments.faults.clone().unwrap_or_else(|| (0..drawn.faults().len()).collect());
+        let numbers = arguments
+            .faults
+            .clone()
+            .unwrap_or_else(|| (0..drawn.faults().len()).collect());
         let plan = drawn.with_faults(&numbers);
-        let outcome = if is_traced { queues::run_and_trace(&plan, true) } else { queues::run(&plan) };
+        let outcome = if is_traced {
+            queues::run_and_trace(&plan, true)
+        } else {
+            queues::run(&plan)
+        };
         let failure = outcome.violation.is_some().then(|| {
             let failure = queues::shrink(&drawn, numbers, outcome.clone());
             let trace_lines = arguments.trace_lines.unwrap_or(failure.trace_lines);
-            queues::Failure { trace_lines, ..failure }.to_string()
+            queues::Failure {
+                trace_lines,
+                ..failure
+            }
+            .to_string()
         });
-        let queues::Outcome { events, digest, duration, reached, trace, .. } = outcome;
-        Ran { events, digest, duration, reached, trace, failure }
+        let queues::Outcome {
+            events,
+            digest,
+            duration,
+            reached,
+            trace,
+            ..
+        } = outcome;
+        Ran {
+            events,
+            digest,
+            duration,
+            reached,
+            trace,
+            failure,
+        }
     }
 
     /// Runs one seed, and prints more about it than a run of many seeds does.
@@ -201,11 +255,18 @@ mod native {
             println!("{failure}\n");
         } else {
             let lines = arguments.trace_lines.unwrap_or_default();
-            let trace = outcome.trace.iter().skip(outcome.trace.len().saturating_sub(lines));
+            let trace = outcome
+                .trace
+                .iter()
+                .skip(outcome.trace.len().saturating_sub(lines));
             trace.for_each(|line| println!("{line}"));
         }
         println!("1 seeds, {events} events, {} violations", u8::from(failed));
-        if failed { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+        if failed {
+            ExitCode::FAILURE
+        } else {
+            ExitCode::SUCCESS
+        }
     }
 }
 

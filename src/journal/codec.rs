@@ -42,7 +42,11 @@ impl std::fmt::Display for DecodeError {
 
 /// Reads `length` bytes. Like all that is read, they share the buffer of `from`.
 pub fn read_bytes(from: &mut Bytes, length: usize) -> Result<Bytes, DecodeError> {
-    if length > from.len() { Err(DecodeError::Cut) } else { Ok(from.split_to(length)) }
+    if length > from.len() {
+        Err(DecodeError::Cut)
+    } else {
+        Ok(from.split_to(length))
+    }
 }
 
 /// Reads a short string.
@@ -193,7 +197,9 @@ fn write_value(to: &mut Vec<u8>, value: &Value) {
         }
         Value::Array(values) => {
             put(b'A', &[]);
-            write_sized(to, |to| values.iter().for_each(|value| write_value(to, value)));
+            write_sized(to, |to| {
+                values.iter().for_each(|value| write_value(to, value))
+            });
         }
         Value::Table(table) => {
             put(b'F', &[]);
@@ -208,10 +214,16 @@ pub fn write_properties(to: &mut Vec<u8>, properties: &Properties) {
     to.put_u16(0);
     let mut flags = 0;
     let mut flag = |is_set: Option<()>| flags = flags << 1 | u16::from(is_set.is_some());
-    let short = |to: &mut Vec<u8>, text: &Option<Bytes>| text.as_ref().map(|text| write_short(to, text));
+    let short =
+        |to: &mut Vec<u8>, text: &Option<Bytes>| text.as_ref().map(|text| write_short(to, text));
     flag(short(to, &properties.content_type));
     flag(short(to, &properties.content_encoding));
-    flag(properties.headers.as_ref().map(|headers| write_table(to, headers)));
+    flag(
+        properties
+            .headers
+            .as_ref()
+            .map(|headers| write_table(to, headers)),
+    );
     flag(properties.delivery_mode.map(|mode| to.put_u8(mode)));
     flag(properties.priority.map(|priority| to.put_u8(priority)));
     flag(short(to, &properties.correlation_id));

@@ -47,7 +47,10 @@
 //!
 //! A build that adds a kind must also raise the version of `format`. After a `restore`, an unknown kind counts as another program's.
 
-#![expect(missing_docs, reason = "kinds, versions and the functions that write values are named as above")]
+#![expect(
+    missing_docs,
+    reason = "kinds, versions and the functions that write values are named as above"
+)]
 
 use bytes::{Buf, BufMut, Bytes};
 use sha2::Digest;
@@ -112,7 +115,9 @@ pub fn copy(value: &[u8]) -> Bytes {
 
 /// The key of the definition, if this is the key of a copy.
 pub fn original_key(key: &[u8]) -> Option<Bytes> {
-    key.strip_prefix(&COPY_PREFIX).filter(|key| needs_copy(key)).map(Bytes::copy_from_slice)
+    key.strip_prefix(&COPY_PREFIX)
+        .filter(|key| needs_copy(key))
+        .map(Bytes::copy_from_slice)
 }
 
 pub fn original(copy: &[u8]) -> Bytes {
@@ -120,7 +125,9 @@ pub fn original(copy: &[u8]) -> Bytes {
 }
 
 pub fn read_id(from: &mut impl Buf) -> Result<u64, LoadError> {
-    Some(from.try_get_u64()?).filter(|id| *id < 1 << 53).ok_or_else(|| LoadError("an id is too large".into()))
+    Some(from.try_get_u64()?)
+        .filter(|id| *id < 1 << 53)
+        .ok_or_else(|| LoadError("an id is too large".into()))
 }
 
 #[inline]
@@ -144,16 +151,28 @@ pub fn entry_key(queue: u64, message: u64) -> [u8; 17] {
 /// The key of a definition that consists of names, each of at most 255 bytes.
 pub fn key(kind: u8, names: &[&str]) -> Vec<u8> {
     let mut key = vec![kind];
-    names.iter().for_each(|name| write_short(&mut key, name.as_bytes()));
+    names
+        .iter()
+        .for_each(|name| write_short(&mut key, name.as_bytes()));
     key
 }
 
 pub fn position_key(queue: u64, partition: i32) -> Vec<u8> {
-    [&[POSITION][..], &queue.to_be_bytes(), &partition.to_be_bytes()].concat()
+    [
+        &[POSITION][..],
+        &queue.to_be_bytes(),
+        &partition.to_be_bytes(),
+    ]
+    .concat()
 }
 
 pub fn position(offset: i64, topic_id: u128) -> Vec<u8> {
-    [&[POSITION_VERSION][..], &offset.to_be_bytes(), &topic_id.to_be_bytes()].concat()
+    [
+        &[POSITION_VERSION][..],
+        &offset.to_be_bytes(),
+        &topic_id.to_be_bytes(),
+    ]
+    .concat()
 }
 
 pub fn vhost(description: &str, tags: &[String], default_queue_type: Option<&str>) -> Vec<u8> {
@@ -178,12 +197,24 @@ pub fn password_hash<D: Digest>(salt: &[u8], password: &[u8]) -> Vec<u8> {
 
 pub fn permission(patterns: [&str; 3]) -> Vec<u8> {
     let mut to = vec![VERSION];
-    patterns.iter().for_each(|pattern| write_long(&mut to, pattern.as_bytes()));
+    patterns
+        .iter()
+        .for_each(|pattern| write_long(&mut to, pattern.as_bytes()));
     to
 }
 
-pub fn queue(id: u64, auto_delete: bool, owns_topic: bool, is_separate: bool, arguments: &Table) -> Vec<u8> {
-    let mut to = vec![if is_separate { SEPARATE_STREAM_VERSION } else { VERSION }];
+pub fn queue(
+    id: u64,
+    auto_delete: bool,
+    owns_topic: bool,
+    is_separate: bool,
+    arguments: &Table,
+) -> Vec<u8> {
+    let mut to = vec![if is_separate {
+        SEPARATE_STREAM_VERSION
+    } else {
+        VERSION
+    }];
     to.put_u64(id);
     to.put_u8(u8::from(auto_delete) | u8::from(owns_topic) << 1);
     write_table(&mut to, arguments);
@@ -192,24 +223,48 @@ pub fn queue(id: u64, auto_delete: bool, owns_topic: bool, is_separate: bool, ar
 
 fn write_list(to: &mut Vec<u8>, texts: &[String]) {
     to.put_u32(texts.len() as u32);
-    texts.iter().for_each(|text| write_long(to, text.as_bytes()));
+    texts
+        .iter()
+        .for_each(|text| write_long(to, text.as_bytes()));
 }
 
 /// What a queue and an exchange begin with, after the kind and the version: vhost, name, queue id and the two flags.
-pub fn read_head(key: &mut Bytes, value: &mut Bytes) -> Result<(Name, Name, u64, [bool; 2]), LoadError> {
+pub fn read_head(
+    key: &mut Bytes,
+    value: &mut Bytes,
+) -> Result<(Name, Name, u64, [bool; 2]), LoadError> {
     let (id, flags) = (read_id(value)?, value.try_get_u8()?);
-    Ok((short(key)?, short(key)?, id, [flags & 1 != 0, flags & 2 != 0]))
+    Ok((
+        short(key)?,
+        short(key)?,
+        id,
+        [flags & 1 != 0, flags & 2 != 0],
+    ))
 }
 
 /// The offset and the topic's id, after the version. The id is 0 in version 1.
 pub fn read_position(value: &mut impl Buf) -> Result<(i64, u128), LoadError> {
-    Ok((value.try_get_i64()?, if value.has_remaining() { value.try_get_u128()? } else { 0 }))
+    Ok((
+        value.try_get_i64()?,
+        if value.has_remaining() {
+            value.try_get_u128()?
+        } else {
+            0
+        },
+    ))
 }
 
 /// The key's names, the author and the queue, and the value, after the kind and the version.
-pub fn read_parameter(key: &mut Bytes, from: &mut Bytes) -> Result<([Name; 3], [Name; 2], Value), LoadError> {
+pub fn read_parameter(
+    key: &mut Bytes,
+    from: &mut Bytes,
+) -> Result<([Name; 3], [Name; 2], Value), LoadError> {
     let names = [short(from)?, short(from)?];
-    let (_, value) = read_table(from)?.0.into_iter().find(|it| it.0.is_empty()).ok_or(DecodeError::Cut)?;
+    let (_, value) = read_table(from)?
+        .0
+        .into_iter()
+        .find(|it| it.0.is_empty())
+        .ok_or(DecodeError::Cut)?;
     Ok(([short(key)?, short(key)?, short(key)?], names, value))
 }
 

@@ -95,7 +95,9 @@ impl Value {
     /// True if the values are equal but for the width of a number.
     pub fn is_equivalent(&self, other: &Self) -> bool {
         self == other
-            || self.as_integer().is_some_and(|n| Some(n) == other.as_integer())
+            || self
+                .as_integer()
+                .is_some_and(|n| Some(n) == other.as_integer())
             || self.as_float().is_some_and(|n| Some(n) == other.as_float())
     }
 }
@@ -108,7 +110,9 @@ impl std::fmt::Display for Value {
             (_, _, Some(number)) => write!(f, "{number}"),
             (Self::Timestamp(seconds), ..) => write!(f, "{seconds}"),
             (Self::Bool(is), ..) => write!(f, "{is}"),
-            (Self::Text(bytes) | Self::Binary(bytes), ..) => f.write_str(&String::from_utf8_lossy(bytes)),
+            (Self::Text(bytes) | Self::Binary(bytes), ..) => {
+                f.write_str(&String::from_utf8_lossy(bytes))
+            }
             _ => f.write_str(self.type_name()),
         }
     }
@@ -121,7 +125,10 @@ pub struct Table(pub Vec<(Bytes, Value)>);
 impl Table {
     /// The value of this name.
     pub fn get(&self, name: impl AsRef<[u8]>) -> Option<&Value> {
-        self.0.iter().find(|(key, _)| key == name.as_ref()).map(|(_, value)| value)
+        self.0
+            .iter()
+            .find(|(key, _)| key == name.as_ref())
+            .map(|(_, value)| value)
     }
 
     /// Replaces the value of this name, or adds it at the end.
@@ -149,7 +156,12 @@ impl Table {
 
 impl<K: AsRef<[u8]>> FromIterator<(K, Value)> for Table {
     fn from_iter<I: IntoIterator<Item = (K, Value)>>(pairs: I) -> Self {
-        Self(pairs.into_iter().map(|(key, value)| (Bytes::copy_from_slice(key.as_ref()), value)).collect())
+        Self(
+            pairs
+                .into_iter()
+                .map(|(key, value)| (Bytes::copy_from_slice(key.as_ref()), value))
+                .collect(),
+        )
     }
 }
 

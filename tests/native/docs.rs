@@ -4,31 +4,49 @@
 use std::path::Path;
 
 use tabmq::config::{
-    BrokerConfig, ConfigEntry, Kind, Profile, Source, client_metrics_entries, group_entries, topic_entries,
+    BrokerConfig, ConfigEntry, Kind, Profile, Source, client_metrics_entries, group_entries,
+    topic_entries,
 };
 use tabmq::sorted::SortedMap;
 use tabmq::types::BrokerId;
 use tabmq_protocol::{Api, Caller};
 
 /// A page is written by hand up to this line.
-const MARK: &str = "<!-- Generated from here on: UPDATE_DOCS=1 cargo test --test native docs:: -->\n";
+const MARK: &str =
+    "<!-- Generated from here on: UPDATE_DOCS=1 cargo test --test native docs:: -->\n";
 
 /// As in Kafka, a broker describes these configs only while they are set.
-const DESCRIBED_IF_SET: [&str; 2] =
-    ["follower.replication.throttled.rate", "leader.replication.throttled.rate"];
+const DESCRIBED_IF_SET: [&str; 2] = [
+    "follower.replication.throttled.rate",
+    "leader.replication.throttled.rate",
+];
 
 #[test]
 fn the_page_of_kafka_apis_has_the_api_table() {
     let keys = || 0..=i16::from(u8::MAX);
     let served = keys().filter_map(|key| {
-        let Api { name, versions: (first, last), caller, .. } = Api::of(key)?;
-        let versions = if first == last { first.to_string() } else { format!("{first} to {last}") };
+        let Api {
+            name,
+            versions: (first, last),
+            caller,
+            ..
+        } = Api::of(key)?;
+        let versions = if first == last {
+            first.to_string()
+        } else {
+            format!("{first} to {last}")
+        };
         let callers = match caller {
             Caller::Client => "clients",
             Caller::Peer => "brokers",
             Caller::Any => "clients and brokers",
         };
-        Some(vec![key.to_string(), name.to_owned(), versions, callers.to_owned()])
+        Some(vec![
+            key.to_string(),
+            name.to_owned(),
+            versions,
+            callers.to_owned(),
+        ])
     });
     let others = keys()
         .filter(|key| Api::of(*key).is_none())
@@ -48,29 +66,48 @@ fn the_page_of_configs_has_the_config_tables() {
         configs("Brokers", BrokerConfig::entries, own_default),
         configs("Topics", |broker| topic_entries(broker, &none), value),
         configs("Groups", |broker| group_entries(broker, &none), value),
-        configs("Client metrics", |broker| client_metrics_entries(broker, &none), value),
+        configs(
+            "Client metrics",
+            |broker| client_metrics_entries(broker, &none),
+            value,
+        ),
     ];
     check("reference/configs.md", &sections.concat());
 }
 
 /// Compares the generated part of a page with `tables`, or writes it.
 fn check(page: &str, tables: &str) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(page);
+    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("docs")
+        .join(page);
     let text = std::fs::read_to_string(&path).unwrap();
-    let (head, found) = text.split_once(MARK).unwrap_or_else(|| panic!("docs/{page} lacks the line {MARK}"));
+    let (head, found) = text
+        .split_once(MARK)
+        .unwrap_or_else(|| panic!("docs/{page} lacks the line {MARK}"));
     if std::env::var_os("UPDATE_DOCS").is_some() {
         std::fs::write(&path, [head, MARK, tables].concat()).unwrap();
     } else {
-        assert!(found == tables, "docs/{page} is stale: run UPDATE_DOCS=1 cargo test --test native docs::");
+        assert!(
+            found == tables,
+            "docs/{page} is stale: run UPDATE_DOCS=1 cargo test --test native docs::"
+        );
     }
 }
 
 /// A heading and a table, in Markdown.
 fn section(title: &str, columns: &[&str], rows: impl Iterator<Item = Vec<String>>) -> String {
     let head = [columns.join(" | "), vec!["---"; columns.len()].join(" | ")];
-    let rows =
-        rows.map(|row| row.iter().map(|cell| cell.replace('|', "\\|")).collect::<Vec<_>>().join(" | "));
-    let lines: Vec<_> = head.into_iter().chain(rows).map(|line| format!("| {line} |\n")).collect();
+    let rows = rows.map(|row| {
+        row.iter()
+            .map(|cell| cell.replace('|', "\\|"))
+            .collect::<Vec<_>>()
+            .join(" | ")
+    });
+    let lines: Vec<_> = head
+        .into_iter()
+        .chain(rows)
+        .map(|line| format!("| {line} |\n"))
+        .collect();
     format!("\n## {title}\n\n{}", lines.concat())
 }
 
@@ -82,7 +119,9 @@ fn configs(
 ) -> String {
     let [kafka, lab] = [Profile::Kafka, Profile::Lab].map(|profile| {
         let mut broker = BrokerConfig::new(profile, BrokerId(1), vec![BrokerId(1)]);
-        let set = DESCRIBED_IF_SET.iter().map(|name| ((*name).to_owned(), "1".to_owned()));
+        let set = DESCRIBED_IF_SET
+            .iter()
+            .map(|name| ((*name).to_owned(), "1".to_owned()));
         broker.set_dynamic(set.collect(), SortedMap::new());
         broker.set("zookeeper.connect", "described-if-set").unwrap();
         entries(&broker)
@@ -94,15 +133,27 @@ fn configs(
             defaults += &format!("; `lab`: {}", shown(default(in_lab)));
         }
         let kind = entry.kind.expect("a config of the tables has a type");
-        let dynamic = if has_static && !entry.read_only { " *Dynamic.*" } else { "" };
-        vec![format!("`{}`", entry.name), values(kind), defaults, [entry.doc, dynamic].concat()]
+        let dynamic = if has_static && !entry.read_only {
+            " *Dynamic.*"
+        } else {
+            ""
+        };
+        vec![
+            format!("`{}`", entry.name),
+            values(kind),
+            defaults,
+            [entry.doc, dynamic].concat(),
+        ]
     });
     section(title, &["config", "values", "default", "meaning"], rows)
 }
 
 /// The default of a broker config, without what the broker knows of itself, such as its id.
 fn own_default(entry: &ConfigEntry) -> Option<&str> {
-    let default = entry.synonyms.iter().find(|one| one.source == Source::Default && one.name == entry.name);
+    let default = entry
+        .synonyms
+        .iter()
+        .find(|one| one.source == Source::Default && one.name == entry.name);
     default.map(|one| one.value.as_str())
 }
 
@@ -122,12 +173,19 @@ fn shown(default: Option<&str>) -> String {
 
 /// The valid values of a type, in words.
 fn values(kind: Kind) -> String {
-    let words = |words: &[&str]| words.iter().map(|word| format!("`{word}`")).collect::<Vec<_>>().join(", ");
-    let number = |name: &str, min: i64, max: i64, largest: i64| match (min < -largest, max == largest) {
-        (true, true) => name.to_owned(),
-        (false, true) => format!("{name} from {min}"),
-        (_, false) => format!("{min} to {max}"),
+    let words = |words: &[&str]| {
+        words
+            .iter()
+            .map(|word| format!("`{word}`"))
+            .collect::<Vec<_>>()
+            .join(", ")
     };
+    let number =
+        |name: &str, min: i64, max: i64, largest: i64| match (min < -largest, max == largest) {
+            (true, true) => name.to_owned(),
+            (false, true) => format!("{name} from {min}"),
+            (_, false) => format!("{min} to {max}"),
+        };
     match kind {
         Kind::Bool => "boolean".to_owned(),
         Kind::Short { min, max } => number("short", min.into(), max.into(), i16::MAX.into()),

@@ -12,7 +12,9 @@ mod bodies;
 /// Runs a target with its seeds, with each seed after some random changes, and with the inputs in `fuzz/found/<name>`.
 fn drive(name: &str, run: fn(&[u8]), seeds: Vec<Vec<u8>>, rounds: usize) {
     let mut inputs = seeds.clone();
-    let found = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/found").join(name);
+    let found = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("fuzz/found")
+        .join(name);
     for entry in std::fs::read_dir(&found).into_iter().flatten().flatten() {
         inputs.push(std::fs::read(entry.path()).expect("a found input can be read"));
     }
@@ -38,7 +40,12 @@ fn drive(name: &str, run: fn(&[u8]), seeds: Vec<Vec<u8>>, rounds: usize) {
 
 #[test]
 fn batches_are_read_or_refused() {
-    drive("batches", bodies::batches::run, bodies::batches::seeds(), 3000);
+    drive(
+        "batches",
+        bodies::batches::run,
+        bodies::batches::seeds(),
+        3000,
+    );
 }
 
 #[test]
@@ -53,22 +60,40 @@ fn damaged_files_are_refused_with_file_and_byte() {
 
 #[test]
 fn a_damaged_log_opens_and_returns_only_stored_records() {
-    drive("recovery", bodies::recovery::run, bodies::recovery::seeds(), 6000);
+    drive(
+        "recovery",
+        bodies::recovery::run,
+        bodies::recovery::seeds(),
+        6000,
+    );
 }
 
 #[test]
 fn a_broker_survives_any_requests_about_transactions_and_groups() {
     for seed in bodies::requests::seeds() {
-        assert_eq!(bodies::requests::refusals(&seed), [], "the fuzzer begins with valid requests");
+        assert_eq!(
+            bodies::requests::refusals(&seed),
+            [],
+            "the fuzzer begins with valid requests"
+        );
     }
-    drive("requests", bodies::requests::run, bodies::requests::seeds(), 100);
+    drive(
+        "requests",
+        bodies::requests::run,
+        bodies::requests::seeds(),
+        100,
+    );
 }
 
 #[test]
 fn a_broker_serves_nothing_without_a_valid_login() {
     let valid = bodies::logins::valid_seeds();
     for seed in bodies::logins::seeds() {
-        assert_eq!(bodies::logins::is_served(&seed), valid.contains(&seed), "{seed:?}");
+        assert_eq!(
+            bodies::logins::is_served(&seed),
+            valid.contains(&seed),
+            "{seed:?}"
+        );
     }
     drive("logins", bodies::logins::run, bodies::logins::seeds(), 1000);
 }
@@ -76,27 +101,53 @@ fn a_broker_serves_nothing_without_a_valid_login() {
 #[test]
 fn a_client_trusts_no_broker_without_the_right_signature() {
     for seed in bodies::client_login::seeds() {
-        assert!(bodies::client_login::is_logged_in(&seed), "the fuzzer begins with valid conversations");
+        assert!(
+            bodies::client_login::is_logged_in(&seed),
+            "the fuzzer begins with valid conversations"
+        );
     }
-    drive("client_login", bodies::client_login::run, bodies::client_login::seeds(), 3000);
+    drive(
+        "client_login",
+        bodies::client_login::run,
+        bodies::client_login::seeds(),
+        3000,
+    );
 }
 
 #[test]
 fn amqp_frames_and_tables_are_read_or_refused() {
-    drive("amqp_frames", bodies::amqp_frames::run, bodies::amqp_frames::seeds(), 6000);
+    drive(
+        "amqp_frames",
+        bodies::amqp_frames::run,
+        bodies::amqp_frames::seeds(),
+        6000,
+    );
 }
 
 #[test]
 fn the_queues_survive_any_bytes_of_an_amqp_connection() {
     for seed in bodies::amqp_connection::seeds() {
-        assert!(bodies::amqp_connection::deliveries(&seed) > 1, "the fuzzer begins with valid conversations");
+        assert!(
+            bodies::amqp_connection::deliveries(&seed) > 1,
+            "the fuzzer begins with valid conversations"
+        );
     }
-    drive("amqp_connection", bodies::amqp_connection::run, bodies::amqp_connection::seeds(), 3000);
+    drive(
+        "amqp_connection",
+        bodies::amqp_connection::run,
+        bodies::amqp_connection::seeds(),
+        3000,
+    );
 }
 
 #[test]
 fn values_of_amqp_1_0_are_read_or_refused() {
-    drive("amqp1_values", bodies::amqp1_values::run, bodies::amqp1_values::seeds(), 6000);
+    drive(
+        "amqp1_values",
+        bodies::amqp1_values::run,
+        bodies::amqp1_values::seeds(),
+        6000,
+    );
 }
 
 #[test]
@@ -107,7 +158,12 @@ fn the_queues_survive_any_bytes_of_amqp_1_0() {
             "the fuzzer begins with valid conversations"
         );
     }
-    drive("amqp1_connection", bodies::amqp1_connection::run, bodies::amqp1_connection::seeds(), 1000);
+    drive(
+        "amqp1_connection",
+        bodies::amqp1_connection::run,
+        bodies::amqp1_connection::seeds(),
+        1000,
+    );
 }
 
 #[test]
@@ -118,7 +174,12 @@ fn the_queues_survive_any_bytes_of_stomp() {
             "the fuzzer begins with valid conversations"
         );
     }
-    drive("stomp_connection", bodies::stomp_connection::run, bodies::stomp_connection::seeds(), 3000);
+    drive(
+        "stomp_connection",
+        bodies::stomp_connection::run,
+        bodies::stomp_connection::seeds(),
+        3000,
+    );
 }
 
 #[test]
@@ -139,13 +200,20 @@ fn the_queues_survive_any_bytes_of_openwire() {
 
 #[test]
 fn selectors_are_read_or_refused() {
-    drive("selectors", bodies::selectors::run, bodies::selectors::seeds(), 6000);
+    drive(
+        "selectors",
+        bodies::selectors::run,
+        bodies::selectors::seeds(),
+        6000,
+    );
 }
 
 /// Writes the seeds for `scripts/unix/fuzz.sh`, which sets the folder.
 #[test]
 fn seeds_are_written() {
-    let Ok(folder) = std::env::var("TABMQ_FUZZ_SEEDS") else { return };
+    let Ok(folder) = std::env::var("TABMQ_FUZZ_SEEDS") else {
+        return;
+    };
     for (name, seeds) in [
         ("amqp1_connection", bodies::amqp1_connection::seeds()),
         ("amqp1_values", bodies::amqp1_values::seeds()),

@@ -34,11 +34,24 @@ fn main() {
     async fn run(tab: &str) -> Result<(), Error> {
         let cluster = match GIVEN.with(Clone::clone) {
             Some(given) => Cluster::from_js(given)?,
-            None => Cluster::builder("shop").brokers(3).topic("orders", 1).open().await?,
+            None => {
+                Cluster::builder("shop")
+                    .brokers(3)
+                    .topic("orders", 1)
+                    .open()
+                    .await?
+            }
         };
         opened(cluster.as_js(), tab);
-        cluster.producer().send(Record::to("orders").value(tab)).await?;
-        let mut consumer = cluster.consumer(tab).from_beginning().subscribe(["orders"]).await?;
+        cluster
+            .producer()
+            .send(Record::to("orders").value(tab))
+            .await?;
+        let mut consumer = cluster
+            .consumer(tab)
+            .from_beginning()
+            .subscribe(["orders"])
+            .await?;
         let mut seen = std::collections::BTreeMap::new();
         while let Some(message) = consumer.next().await {
             let message = message?;

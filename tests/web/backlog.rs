@@ -14,10 +14,20 @@ const BACKLOG: i64 = 60;
 
 #[wasm_bindgen_test]
 async fn a_busy_loop_gets_the_partitions_in_turn_and_lets_timers_run() -> Result<(), Error> {
-    let cluster = Cluster::builder("backlog").in_memory().brokers(1).topic("orders", 2).open().await?;
-    let records = (0..2 * BACKLOG).map(|n| Record::to("orders").partition(n as i32 % 2).value("tea"));
+    let cluster = Cluster::builder("backlog")
+        .in_memory()
+        .brokers(1)
+        .topic("orders", 2)
+        .open()
+        .await?;
+    let records =
+        (0..2 * BACKLOG).map(|n| Record::to("orders").partition(n as i32 % 2).value("tea"));
     cluster.producer().send_batch(records).await?;
-    let mut consumer = cluster.consumer("kitchen").from_beginning().subscribe(["orders"]).await?;
+    let mut consumer = cluster
+        .consumer("kitchen")
+        .from_beginning()
+        .subscribe(["orders"])
+        .await?;
 
     let since_timer = Rc::new(Cell::new(0));
     let timer = Interval::new(1, {
@@ -37,7 +47,11 @@ async fn a_busy_loop_gets_the_partitions_in_turn_and_lets_timers_run() -> Result
         while Date::now() < end {}
 
         since_timer.set(since_timer.get() + 1);
-        assert!(since_timer.get() < 20, "no timer has run for {} messages", since_timer.get());
+        assert!(
+            since_timer.get() < 20,
+            "no timer has run for {} messages",
+            since_timer.get()
+        );
         assert!(
             (next_offsets[0] - next_offsets[1]).abs() < BACKLOG * 2 / 3,
             "one is ahead: {next_offsets:?}"

@@ -66,7 +66,12 @@ impl Client {
         });
         let port = channel.port1();
         port.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
-        Client { port, waiting, _on_message: on_message, next: 0 }
+        Client {
+            port,
+            waiting,
+            _on_message: on_message,
+            next: 0,
+        }
     }
 
     async fn ask(&mut self, version: i16, request: impl Into<Request>) -> Response {
@@ -78,7 +83,9 @@ impl Client {
         *self.waiting.borrow_mut() = Some(sender);
         // Sends the request in two pieces, which the broker must accept.
         for part in [&bytes[..5], &bytes[5..]] {
-            self.port.post_message(&Uint8Array::from(part).buffer()).unwrap();
+            self.port
+                .post_message(&Uint8Array::from(part).buffer())
+                .unwrap();
         }
         let frame = receiver.await.expect("an answer");
         let (correlation_id, response) = decode_response(key, version, frame).unwrap();
@@ -94,11 +101,19 @@ fn topic_name(name: &str) -> TopicName {
 /// Sends Metadata requests, which create the topic, until it has a leader.
 async fn wait_for_leader(client: &mut Client, name: &str) {
     loop {
-        let topic = metadata_request::MetadataRequestTopic::default().with_name(Some(topic_name(name)));
-        let request =
-            MetadataRequest::default().with_topics(Some(vec![topic])).with_allow_auto_topic_creation(true);
-        let Response::Metadata(found) = client.ask(9, request).await else { panic!() };
-        if found.topics.iter().any(|t| t.error_code == 0 && t.partitions.iter().all(|p| p.leader_id.0 == 1)) {
+        let topic =
+            metadata_request::MetadataRequestTopic::default().with_name(Some(topic_name(name)));
+        let request = MetadataRequest::default()
+            .with_topics(Some(vec![topic]))
+            .with_allow_auto_topic_creation(true);
+        let Response::Metadata(found) = client.ask(9, request).await else {
+            panic!()
+        };
+        if found
+            .topics
+            .iter()
+            .any(|t| t.error_code == 0 && t.partitions.iter().all(|p| p.leader_id.0 == 1))
+        {
             return;
         }
     }
@@ -106,23 +121,37 @@ async fn wait_for_leader(client: &mut Client, name: &str) {
 
 async fn produce(client: &mut Client, name: &str, value: &str) -> i64 {
     let mut builder = BatchBuilder::new(BatchOptions::default());
-    builder.push(js_sys::Date::now() as i64, None, Some(value.as_bytes()), &[]);
-    let data =
-        produce_request::PartitionProduceData::default().with_index(0).with_records(Some(builder.build()));
+    builder.push(
+        js_sys::Date::now() as i64,
+        None,
+        Some(value.as_bytes()),
+        &[],
+    );
+    let data = produce_request::PartitionProduceData::default()
+        .with_index(0)
+        .with_records(Some(builder.build()));
     let topic = produce_request::TopicProduceData::default()
         .with_name(topic_name(name))
         .with_partition_data(vec![data]);
-    let request = ProduceRequest::default().with_acks(-1).with_timeout_ms(5000).with_topic_data(vec![topic]);
-    let Response::Produce(answer) = client.ask(9, request).await else { panic!() };
+    let request = ProduceRequest::default()
+        .with_acks(-1)
+        .with_timeout_ms(5000)
+        .with_topic_data(vec![topic]);
+    let Response::Produce(answer) = client.ask(9, request).await else {
+        panic!()
+    };
     let answer = &answer.responses[0].partition_responses[0];
     assert_eq!(answer.error_code, 0);
     answer.base_offset
 }
 
 async fn values(client: &mut Client, name: &str) -> Vec<String> {
-    let asked = fetch_request::FetchPartition::default().with_partition(0).with_partition_max_bytes(1 << 20);
-    let topic =
-        fetch_request::FetchTopic::default().with_topic(topic_name(name)).with_partitions(vec![asked]);
+    let asked = fetch_request::FetchPartition::default()
+        .with_partition(0)
+        .with_partition_max_bytes(1 << 20);
+    let topic = fetch_request::FetchTopic::default()
+        .with_topic(topic_name(name))
+        .with_partitions(vec![asked]);
     let request = FetchRequest::default()
         .with_max_wait_ms(2000)
         .with_min_bytes(1)
@@ -130,7 +159,9 @@ async fn values(client: &mut Client, name: &str) -> Vec<String> {
         .with_topics(vec![topic]);
     // A restarted broker knows its partitions before it leads them again, so the client must retry.
     let partition = loop {
-        let Response::Fetch(mut answer) = client.ask(11, request.clone()).await else { panic!() };
+        let Response::Fetch(mut answer) = client.ask(11, request.clone()).await else {
+            panic!()
+        };
         let partition = answer.responses.remove(0).partitions.remove(0);
         match ErrorCode::try_from_code(partition.error_code) {
             None => break partition,
@@ -147,7 +178,9 @@ async fn values(client: &mut Client, name: &str) -> Vec<String> {
 #[wasm_bindgen_test]
 async fn records_acked_over_a_port_are_there_when_the_broker_is_opened_again() {
     let database = "test/broker";
-    tabmq::web::indexed_db::IndexedDb::delete(database).await.unwrap();
+    tabmq::web::indexed_db::IndexedDb::delete(database)
+        .await
+        .unwrap();
     let host = open(database).await;
     let mut client = Client::connect(&host);
     wait_for_leader(&mut client, "orders").await;

@@ -23,36 +23,85 @@ async fn wrong_options_are_named() {
         (builder().brokers(u32::MAX), "brokers"),
         (builder().topic("no spaces", 1), "topics"),
         (builder().topic("orders", 0), "topics"),
-        (builder().topic_with(NewTopic::new("orders", 1).replicas(2)), "replicas"),
+        (
+            builder().topic_with(NewTopic::new("orders", 1).replicas(2)),
+            "replicas",
+        ),
         (builder().config("no.such.config", 1), "no.such.config"),
         (builder().config("node.id", 5), "node.id: the cluster sets"),
     ] {
         fails(builder.open().await, ErrorKind::InvalidInput, words);
     }
-    fails(Cluster::from_js(7.into()), ErrorKind::InvalidInput, "createCluster");
+    fails(
+        Cluster::from_js(7.into()),
+        ErrorKind::InvalidInput,
+        "createCluster",
+    );
 }
 
 #[wasm_bindgen_test]
 async fn wrong_calls_and_calls_after_the_close_are_refused() -> Result<(), Error> {
-    let cluster = Cluster::builder("calls").in_memory().topic("orders", 1).open().await?;
+    let cluster = Cluster::builder("calls")
+        .in_memory()
+        .topic("orders", 1)
+        .open()
+        .await?;
     let (admin, producer) = (cluster.admin(), cluster.producer());
     fails(cluster.kill(7).await, ErrorKind::InvalidInput, "broker 7");
-    fails(cluster.consumer("").subscribe(["orders"]).await, ErrorKind::InvalidInput, "group: ");
-    let hasty = cluster.consumer("g").max_poll_interval(std::time::Duration::ZERO);
-    fails(hasty.subscribe(["orders"]).await, ErrorKind::InvalidInput, "max_poll_interval");
-    fails(cluster.read("orders", [(0, -1)]).await, ErrorKind::InvalidInput, "from: ");
-    fails(Message::from(Record::to("orders").value("tea")).json::<u8>(), ErrorKind::InvalidInput, "orders-0");
-    fails(cluster.consumer("g").subscribe([""; 0]).await, ErrorKind::InvalidInput, "one topic");
-    fails(admin.create_topic(NewTopic::new("orders", 1)).await, ErrorKind::Kafka, "TOPIC_ALREADY_EXISTS");
-    fails(admin.delete_topic("missing").await, ErrorKind::Kafka, "UNKNOWN_TOPIC_OR_PARTITION");
     fails(
-        producer.send(Record::to("orders").value(vec![0; 2 << 20])).await,
+        cluster.consumer("").subscribe(["orders"]).await,
+        ErrorKind::InvalidInput,
+        "group: ",
+    );
+    let hasty = cluster
+        .consumer("g")
+        .max_poll_interval(std::time::Duration::ZERO);
+    fails(
+        hasty.subscribe(["orders"]).await,
+        ErrorKind::InvalidInput,
+        "max_poll_interval",
+    );
+    fails(
+        cluster.read("orders", [(0, -1)]).await,
+        ErrorKind::InvalidInput,
+        "from: ",
+    );
+    fails(
+        Message::from(Record::to("orders").value("tea")).json::<u8>(),
+        ErrorKind::InvalidInput,
+        "orders-0",
+    );
+    fails(
+        cluster.consumer("g").subscribe([""; 0]).await,
+        ErrorKind::InvalidInput,
+        "one topic",
+    );
+    fails(
+        admin.create_topic(NewTopic::new("orders", 1)).await,
+        ErrorKind::Kafka,
+        "TOPIC_ALREADY_EXISTS",
+    );
+    fails(
+        admin.delete_topic("missing").await,
+        ErrorKind::Kafka,
+        "UNKNOWN_TOPIC_OR_PARTITION",
+    );
+    fails(
+        producer
+            .send(Record::to("orders").value(vec![0; 2 << 20]))
+            .await,
         ErrorKind::Kafka,
         "MESSAGE_TOO_LARGE",
     );
 
-    producer.send_batch(vec![Record::to("orders").value("tea"); 2]).await?;
-    let mut consumer = cluster.consumer("g").from_beginning().subscribe(["orders"]).await?;
+    producer
+        .send_batch(vec![Record::to("orders").value("tea"); 2])
+        .await?;
+    let mut consumer = cluster
+        .consumer("g")
+        .from_beginning()
+        .subscribe(["orders"])
+        .await?;
     let message = consumer.next().await.unwrap()?;
     cluster.close().await?;
     for result in [
@@ -73,24 +122,51 @@ async fn wrong_calls_and_calls_after_the_close_are_refused() -> Result<(), Error
 #[wasm_bindgen_test]
 async fn a_cluster_closes_when_its_last_handle_is_dropped() -> Result<(), Error> {
     let cluster = Cluster::builder("dropped").in_memory().open().await?;
-    let (producer, view) = (cluster.producer(), Cluster::from_js(cluster.as_js().clone())?);
+    let (producer, view) = (
+        cluster.producer(),
+        Cluster::from_js(cluster.as_js().clone())?,
+    );
     drop(cluster);
     producer.send(Record::to("orders").value("tea")).await?;
     drop(producer);
-    let error = until("the cluster is closed", async || view.admin().topics().await.err()).await;
-    assert_eq!((error.kind(), error.is_retriable()), (ErrorKind::Closed, false));
+    let error = until("the cluster is closed", async || {
+        view.admin().topics().await.err()
+    })
+    .await;
+    assert_eq!(
+        (error.kind(), error.is_retriable()),
+        (ErrorKind::Closed, false)
+    );
     Ok(())
 }
 
 #[wasm_bindgen_test]
-async fn a_consumer_that_exceeds_its_poll_interval_is_told_and_gets_the_message_again() -> Result<(), Error> {
-    let cluster = Cluster::builder("stalled").in_memory().topic("orders", 1).open().await?;
-    cluster.producer().send(Record::to("orders").value("tea")).await?;
-    let builder = cluster.consumer("g").from_beginning().max_poll_interval(std::time::Duration::from_secs(2));
+async fn a_consumer_that_exceeds_its_poll_interval_is_told_and_gets_the_message_again()
+-> Result<(), Error> {
+    let cluster = Cluster::builder("stalled")
+        .in_memory()
+        .topic("orders", 1)
+        .open()
+        .await?;
+    cluster
+        .producer()
+        .send(Record::to("orders").value("tea"))
+        .await?;
+    let builder = cluster
+        .consumer("g")
+        .from_beginning()
+        .max_poll_interval(std::time::Duration::from_secs(2));
     let mut consumer = builder.subscribe(["orders"]).await?;
     let message = consumer.next().await.unwrap()?;
-    until("the partition is lost", async || consumer.assignment().is_empty().then_some(())).await;
-    fails(consumer.commit(&message).await, ErrorKind::Kafka, "max_poll_interval");
+    until("the partition is lost", async || {
+        consumer.assignment().is_empty().then_some(())
+    })
+    .await;
+    fails(
+        consumer.commit(&message).await,
+        ErrorKind::Kafka,
+        "max_poll_interval",
+    );
     assert_eq!(consumer.next().await.unwrap()?, message);
     cluster.close().await
 }
@@ -100,6 +176,10 @@ async fn a_consumer_that_exceeds_its_poll_interval_is_told_and_gets_the_message_
 async fn a_worker_cannot_join_an_open_cluster() -> Result<(), Error> {
     let owner = Cluster::builder("owned").open().await?;
     assert!(owner.is_owner());
-    fails(Cluster::builder("owned").open().await, ErrorKind::Start, "inUse");
+    fails(
+        Cluster::builder("owned").open().await,
+        ErrorKind::Start,
+        "inUse",
+    );
     owner.destroy().await
 }

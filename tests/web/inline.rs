@@ -15,13 +15,28 @@ use crate::support::execute;
 const NAME: &str = "test/inline";
 
 fn log(partition: usize) -> LogId {
-    LogId { topic_id: TopicId(Uuid::from_u128(7)), partition: PartitionIndex(partition as i32) }
+    LogId {
+        topic_id: TopicId(Uuid::from_u128(7)),
+        partition: PartitionIndex(partition as i32),
+    }
 }
 
 fn append(partition: usize, base: i64, size: usize) -> IoOp {
-    let rows = Vec::from_iter((base == 0).then(|| SegmentRow { base: Offset(0), bytes: "row".into() }));
-    let chunks = vec![Chunk { base: Offset(base), bytes: vec![base as u8; size].into() }];
-    IoOp::Append { log: log(partition), chunks, rows, flush: false, claim: Claim::None }
+    let rows = Vec::from_iter((base == 0).then(|| SegmentRow {
+        base: Offset(0),
+        bytes: "row".into(),
+    }));
+    let chunks = vec![Chunk {
+        base: Offset(base),
+        bytes: vec![base as u8; size].into(),
+    }];
+    IoOp::Append {
+        log: log(partition),
+        chunks,
+        rows,
+        flush: false,
+        claim: Claim::None,
+    }
 }
 
 async fn write(db: &IndexedDb, model: &mut MemoryStorage, op: IoOp) {
@@ -33,15 +48,20 @@ async fn assert_has(db: &IndexedDb, model: &MemoryStorage, when: &str) {
     let (found, expected) = (recovered(db).await.unwrap().logs, model.recovered().logs);
     assert!(found.keys().eq(expected.keys()), "{when}");
     for (found, expected) in found.values().zip(expected.values()) {
-        assert!((&found.rows, &found.tail) == (&expected.rows, &expected.tail), "{when}");
+        assert!(
+            (&found.rows, &found.tail) == (&expected.rows, &expected.tail),
+            "{when}"
+        );
     }
 }
 
 /// An owner that has appended `count` small chunks, each by itself.
 async fn after_a_series(count: i64) -> (IndexedDb, MemoryStorage) {
     IndexedDb::delete(NAME).await.unwrap();
-    let (db, mut model) =
-        (IndexedDb::open_as_owner(NAME, 1.0, None).await.unwrap(), MemoryStorage::default());
+    let (db, mut model) = (
+        IndexedDb::open_as_owner(NAME, 1.0, None).await.unwrap(),
+        MemoryStorage::default(),
+    );
     for base in 0..count {
         write(&db, &mut model, append(0, base, 100)).await;
     }
@@ -77,7 +97,10 @@ async fn a_replaced_owner_adds_no_entry_and_a_reader_without_ownership_finds_all
             false => IndexedDb::open(NAME).await.unwrap(),
         };
         assert_has(&new, &model, "after the change").await;
-        assert!(matches!(execute(&old, append(0, 100, 100)).await, IoResult::Failed(_)));
+        assert!(matches!(
+            execute(&old, append(0, 100, 100)).await,
+            IoResult::Failed(_)
+        ));
         let third = IndexedDb::open_as_owner(NAME, 3.0, None).await.unwrap();
         assert_has(&third, &model, "after the refused write").await;
         [old, new, third].iter().for_each(IndexedDb::close);
@@ -85,7 +108,8 @@ async fn a_replaced_owner_adds_no_entry_and_a_reader_without_ownership_finds_all
 }
 
 #[wasm_bindgen_test]
-async fn an_entry_that_was_stored_although_its_write_failed_does_not_come_back_after_the_truncation() {
+async fn an_entry_that_was_stored_although_its_write_failed_does_not_come_back_after_the_truncation()
+ {
     let (db, mut model) = after_a_series(0).await;
     write(&db, &mut model, append(1, 0, 20_000)).await;
     for base in 0..20 {
@@ -104,8 +128,16 @@ async fn an_entry_that_was_stored_although_its_write_failed_does_not_come_back_a
         }
     }";
     js_sys::eval(failing).unwrap();
-    assert!(matches!(execute(&db, append(1, 1, 100)).await, IoResult::Failed(_)));
-    let cut = IoOp::Truncate { log: log(1), to: Offset(1), keep: None, rows: Vec::new() };
+    assert!(matches!(
+        execute(&db, append(1, 1, 100)).await,
+        IoResult::Failed(_)
+    ));
+    let cut = IoOp::Truncate {
+        log: log(1),
+        to: Offset(1),
+        keep: None,
+        rows: Vec::new(),
+    };
     write(&db, &mut model, cut).await;
     db.close();
     let new = IndexedDb::open_as_owner(NAME, 2.0, None).await.unwrap();
@@ -120,7 +152,12 @@ async fn each_owner_has_what_was_acked_whatever_comes_between_small_appends() {
         let (mut rng, mut ends) = (Rng::new(seed), [0; 3]);
         for turn in 0..500 {
             let at = rng.below(3) as usize;
-            let cut = |to| IoOp::Truncate { log: log(at), to: Offset(to), keep: None, rows: Vec::new() };
+            let cut = |to| IoOp::Truncate {
+                log: log(at),
+                to: Offset(to),
+                keep: None,
+                rows: Vec::new(),
+            };
             match rng.below(100) {
                 0 => {
                     db.close();
@@ -134,7 +171,10 @@ async fn each_owner_has_what_was_acked_whatever_comes_between_small_appends() {
                 }
                 3 if ends[at] > 0 => {
                     db.abort_next_write();
-                    assert!(matches!(execute(&db, append(at, ends[at], 50)).await, IoResult::Failed(_)));
+                    assert!(matches!(
+                        execute(&db, append(at, ends[at], 50)).await,
+                        IoResult::Failed(_)
+                    ));
                     write(&db, &mut model, cut(ends[at])).await;
                 }
                 4 if ends[at] > 5 => {
@@ -146,11 +186,19 @@ async fn each_owner_has_what_was_acked_whatever_comes_between_small_appends() {
                     write(&db, &mut model, IoOp::DeleteLog { log: log(at) }).await;
                 }
                 6 => {
-                    let meta = IoOp::WriteMeta { key: "a".to_owned(), value: "1".into(), flush: false };
+                    let meta = IoOp::WriteMeta {
+                        key: "a".to_owned(),
+                        value: "1".into(),
+                        flush: false,
+                    };
                     write(&db, &mut model, meta).await;
                 }
                 kind => {
-                    let size = if kind == 7 { 20_000 } else { 1 + rng.below(2000) as usize };
+                    let size = if kind == 7 {
+                        20_000
+                    } else {
+                        1 + rng.below(2000) as usize
+                    };
                     write(&db, &mut model, append(at, ends[at], size)).await;
                     ends[at] += 1;
                 }

@@ -12,18 +12,33 @@ const NAME: &str = "test/journal";
 const LOGS: i32 = 300;
 
 fn log(partition: i32) -> LogId {
-    LogId { topic_id: TopicId(Uuid::from_u128(7)), partition: PartitionIndex(partition) }
+    LogId {
+        topic_id: TopicId(Uuid::from_u128(7)),
+        partition: PartitionIndex(partition),
+    }
 }
 
 fn chunk(base: i64, size: usize) -> Chunk {
-    Chunk { base: Offset(base), bytes: vec![base as u8; size].into() }
+    Chunk {
+        base: Offset(base),
+        bytes: vec![base as u8; size].into(),
+    }
 }
 
 /// A small append to each log.
 fn appends(base: i64) -> Vec<IoOp> {
-    let rows = Vec::from_iter((base == 0).then(|| SegmentRow { base: Offset(0), bytes: "row".into() }));
+    let rows = Vec::from_iter((base == 0).then(|| SegmentRow {
+        base: Offset(0),
+        bytes: "row".into(),
+    }));
     let (chunks, flush, claim) = (vec![chunk(base, 500)], false, Claim::None);
-    let append = |at| IoOp::Append { log: log(at), chunks: chunks.clone(), rows: rows.clone(), flush, claim };
+    let append = |at| IoOp::Append {
+        log: log(at),
+        chunks: chunks.clone(),
+        rows: rows.clone(),
+        flush,
+        claim,
+    };
     (0..LOGS).map(append).collect()
 }
 
@@ -31,8 +46,20 @@ fn appends(base: i64) -> Vec<IoOp> {
 fn deletions(first: i32) -> Vec<IoOp> {
     let (from, to, chunks) = (Offset(2), Offset(5), vec![chunk(3, 9)]);
     vec![
-        IoOp::Truncate { log: log(first), to, keep: Some(chunk(4, 7)), rows: Vec::new() },
-        IoOp::Rewrite { log: log(first + 1), from, to, chunks, rows: Vec::new(), gone: Vec::new() },
+        IoOp::Truncate {
+            log: log(first),
+            to,
+            keep: Some(chunk(4, 7)),
+            rows: Vec::new(),
+        },
+        IoOp::Rewrite {
+            log: log(first + 1),
+            from,
+            to,
+            chunks,
+            rows: Vec::new(),
+            gone: Vec::new(),
+        },
         IoOp::Rewrite {
             log: log(first + 2),
             from,
@@ -41,7 +68,9 @@ fn deletions(first: i32) -> Vec<IoOp> {
             rows: Vec::new(),
             gone: Vec::new(),
         },
-        IoOp::DeleteLog { log: log(first + 3) },
+        IoOp::DeleteLog {
+            log: log(first + 3),
+        },
     ]
 }
 
@@ -55,8 +84,10 @@ async fn write(db: &IndexedDb, model: &mut MemoryStorage, ops: Vec<IoOp>) {
 async fn a_new_owner_has_everything_after_each_step_of_a_move() {
     for steps in 0..=3 {
         IndexedDb::delete(NAME).await.unwrap();
-        let (db, mut model) =
-            (IndexedDb::open_as_owner(NAME, 1.0, None).await.unwrap(), MemoryStorage::default());
+        let (db, mut model) = (
+            IndexedDb::open_as_owner(NAME, 1.0, None).await.unwrap(),
+            MemoryStorage::default(),
+        );
         for base in 0..8 {
             write(&db, &mut model, appends(base)).await;
         }
@@ -67,12 +98,20 @@ async fn a_new_owner_has_everything_after_each_step_of_a_move() {
             assert!(db.move_some().await);
         }
         assert_eq!(db.due() == Due::Never, steps == 3);
-        write(&db, &mut model, [deletions(0), deletions(LOGS - 4)].concat()).await;
+        write(
+            &db,
+            &mut model,
+            [deletions(0), deletions(LOGS - 4)].concat(),
+        )
+        .await;
         let new = IndexedDb::open_as_owner(NAME, 2.0, None).await.unwrap();
         let (found, expected) = (recovered(&new).await.unwrap().logs, model.recovered().logs);
         assert!(found.keys().eq(expected.keys()), "after {steps} steps");
         for (found, expected) in found.values().zip(expected.values()) {
-            assert!((&found.rows, &found.tail) == (&expected.rows, &expected.tail), "after {steps} steps");
+            assert!(
+                (&found.rows, &found.tail) == (&expected.rows, &expected.tail),
+                "after {steps} steps"
+            );
         }
         assert!(!db.move_some().await, "a former owner moves nothing");
         db.close();

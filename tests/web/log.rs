@@ -35,7 +35,10 @@ async fn a_log_in_indexeddb_has_its_stored_records_after_a_reopen() {
     step!("the database is closed before one more record is stored");
 
     let (db, mut log) = open().await;
-    assert_eq!((log.log_end_offset(), log.segments().len()), (Offset(100), segments));
+    assert_eq!(
+        (log.log_end_offset(), log.segments().len()),
+        (Offset(100), segments)
+    );
     assert_eq!(read_all(&log, &db).await, values);
     step!("reopened, the log has offsets 0 to 99");
 
@@ -49,9 +52,20 @@ async fn a_log_in_indexeddb_has_its_stored_records_after_a_reopen() {
 
 /// Opens the database and recovers the log from it, as a broker does when it starts.
 async fn open() -> (IndexedDb, PartitionLog) {
-    let (id, config) = (LogId::METADATA, LogConfig { segment_bytes: 2048, ..LogConfig::default() });
+    let (id, config) = (
+        LogId::METADATA,
+        LogConfig {
+            segment_bytes: 2048,
+            ..LogConfig::default()
+        },
+    );
     let db = IndexedDb::open(DATABASE).await.unwrap();
-    let found = open_logs(&db, NOW).await.unwrap().logs.remove(&id).unwrap_or_default();
+    let found = open_logs(&db, NOW)
+        .await
+        .unwrap()
+        .logs
+        .remove(&id)
+        .unwrap_or_default();
     let (mut log, ops, damage) = PartitionLog::recover(id, config, found, NOW);
     assert_eq!(damage, []);
     for op in ops {
@@ -63,7 +77,8 @@ async fn open() -> (IndexedDb, PartitionLog) {
 fn append(log: &mut PartitionLog, value: &str) {
     let mut batch = BatchBuilder::new(BatchOptions::default());
     batch.push(NOW.as_timestamp(), None, Some(value.as_bytes()), &[]);
-    log.append_as_leader(&batch.build(), LeaderEpoch(0), NOW).unwrap();
+    log.append_as_leader(&batch.build(), LeaderEpoch(0), NOW)
+        .unwrap();
 }
 
 /// Carries out the writes that the log has queued.
@@ -86,7 +101,9 @@ async fn read_all(log: &PartitionLog, db: &IndexedDb) -> Vec<String> {
         let bytes = match log.read(from, end, BYTES_MAX, true) {
             ReadOutcome::Batches(bytes) => bytes,
             ReadOutcome::NeedsIo(op) => {
-                let IoResult::Read(chunks) = execute(db, op).await else { panic!("a read gives chunks") };
+                let IoResult::Read(chunks) = execute(db, op).await else {
+                    panic!("a read gives chunks")
+                };
                 log.supply(&chunks, from, end, BYTES_MAX, true).unwrap()
             }
             ReadOutcome::OutOfRange => panic!("offset {from} is within the log"),

@@ -16,17 +16,30 @@ fn murmur2_in_wasm_equals_javas_for_keys_of_every_length_and_sign() {
         let key: Vec<u8> = (0..hex.len()).step_by(2).map(byte).collect();
         assert_eq!(murmur2(&key), hash.parse::<i32>().unwrap(), "key {hex}");
     }
-    step!("{} keys have the hashes that Kafka's clients give them", vectors.len());
+    step!(
+        "{} keys have the hashes that Kafka's clients give them",
+        vectors.len()
+    );
 }
 
 #[wasm_bindgen_test]
 async fn a_key_goes_to_the_partition_that_javas_client_chooses() -> Result<(), Error> {
-    let cluster = Cluster::builder("partitioner").in_memory().topic("orders", 12).open().await?;
+    let cluster = Cluster::builder("partitioner")
+        .in_memory()
+        .topic("orders", 12)
+        .open()
+        .await?;
     // Java clears the hash's sign bit and takes the remainder. For a negative hash, `abs` would give another partition.
     for (key, partition) in [("21", 0), ("foobar", 6), ("abc", 3)] {
-        let stored = cluster.producer().send(Record::to("orders").key(key).value("tea")).await?;
+        let stored = cluster
+            .producer()
+            .send(Record::to("orders").key(key).value("tea"))
+            .await?;
         assert_eq!(stored.partition, partition, "key {key}");
-        step!("key {key:?} has the hash {}: partition {partition} of 12", murmur2(key.as_bytes()));
+        step!(
+            "key {key:?} has the hash {}: partition {partition} of 12",
+            murmur2(key.as_bytes())
+        );
     }
     cluster.close().await
 }

@@ -53,10 +53,21 @@ impl QueueServer {
         let bootstrap = vec![("broker-1".to_owned(), 9092)];
         QueueServer {
             client: AmqpClient::new(Login::default()),
-            server: Server::new(now(), Options { bootstrap, seed: now().0, cache_bytes: 1 << 20 }),
+            server: Server::new(
+                now(),
+                Options {
+                    bootstrap,
+                    seed: now().0,
+                    cache_bytes: 1 << 20,
+                },
+            ),
             cluster: cluster.as_js().clone().unchecked_into(),
             brokers: BTreeMap::new(),
-            inputs: Rc::new(RefCell::new(vec![Input::Accepted(SOCKET, "test".into(), ProtocolKind::Amqp)])),
+            inputs: Rc::new(RefCell::new(vec![Input::Accepted(
+                SOCKET,
+                "test".into(),
+                ProtocolKind::Amqp,
+            )])),
         }
     }
 
@@ -70,8 +81,17 @@ impl QueueServer {
     }
 
     fn turn(&mut self) {
-        let sent = self.client.take_bytes().map(|bytes| Input::Bytes(SOCKET, bytes));
-        for input in self.inputs.take().into_iter().chain(sent).chain([Input::Kafka(ClientInput::Tick)]) {
+        let sent = self
+            .client
+            .take_bytes()
+            .map(|bytes| Input::Bytes(SOCKET, bytes));
+        for input in self
+            .inputs
+            .take()
+            .into_iter()
+            .chain(sent)
+            .chain([Input::Kafka(ClientInput::Tick)])
+        {
             self.server.take(now(), input);
         }
         self.server.turn(now());
@@ -80,10 +100,15 @@ impl QueueServer {
                 Output::Kafka(NetOutput::Connect { conn, host, .. }) => self.open(conn, &host),
                 Output::Kafka(NetOutput::Disconnect(conn)) => drop(self.brokers.remove(&conn)),
                 Output::Kafka(NetOutput::Send { conn, bytes }) => {
-                    self.brokers[&conn].port.post_message(&Uint8Array::from(&bytes[..]).buffer()).unwrap();
+                    self.brokers[&conn]
+                        .port
+                        .post_message(&Uint8Array::from(&bytes[..]).buffer())
+                        .unwrap();
                 }
                 Output::Send(_, bytes) => {
-                    self.inputs.borrow_mut().push(Input::Written(SOCKET, bytes.len()));
+                    self.inputs
+                        .borrow_mut()
+                        .push(Input::Written(SOCKET, bytes.len()));
                     self.client.receive(bytes);
                 }
                 Output::Close(_) => panic!("the queue server has closed the connection"),
@@ -97,14 +122,26 @@ impl QueueServer {
         let port = self.cluster.connect(host, 9092);
         let inputs = Rc::clone(&self.inputs);
         let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
-            inputs.borrow_mut().push(Input::Kafka(match event.data().dyn_ref::<ArrayBuffer>() {
-                Some(buffer) => ClientInput::Bytes(conn, Uint8Array::new(buffer).to_vec().into()),
-                None => ClientInput::Closed(conn),
-            }));
+            inputs
+                .borrow_mut()
+                .push(Input::Kafka(match event.data().dyn_ref::<ArrayBuffer>() {
+                    Some(buffer) => {
+                        ClientInput::Bytes(conn, Uint8Array::new(buffer).to_vec().into())
+                    }
+                    None => ClientInput::Closed(conn),
+                }));
         });
         port.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
-        self.brokers.insert(conn, BrokerPort { port, _on_message: on_message });
-        self.inputs.borrow_mut().push(Input::Kafka(ClientInput::Opened(conn)));
+        self.brokers.insert(
+            conn,
+            BrokerPort {
+                port,
+                _on_message: on_message,
+            },
+        );
+        self.inputs
+            .borrow_mut()
+            .push(Input::Kafka(ClientInput::Opened(conn)));
     }
 }
 

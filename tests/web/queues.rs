@@ -14,10 +14,17 @@ const ORDERS: [&str; 3] = ["tea", "coffee", "scones"];
 async fn a_consumer_gets_the_confirmed_messages_of_a_queue_server_that_was_killed() {
     let cluster = Cluster::builder("queues").brokers(3).open().await.unwrap();
     let mut first = connected(&cluster).await;
-    call(&mut first, methods::declare_queue("orders", Table::default()), "queue.declare_ok").await;
+    call(
+        &mut first,
+        methods::declare_queue("orders", Table::default()),
+        "queue.declare_ok",
+    )
+    .await;
     call(&mut first, methods::confirm_select(), "confirm.select_ok").await;
     for order in ORDERS {
-        first.client.publish(CHANNEL, &methods::message("", "orders", order), false);
+        first
+            .client
+            .publish(CHANNEL, &methods::message("", "orders", order), false);
         assert_eq!(first.next().await.method.name(), "basic.ack");
         step!("{order} is confirmed");
     }
@@ -25,7 +32,12 @@ async fn a_consumer_gets_the_confirmed_messages_of_a_queue_server_that_was_kille
     step!("the queue server is killed");
 
     let mut second = connected(&cluster).await;
-    call(&mut second, methods::consume("orders", false, Table::default()), "basic.consume_ok").await;
+    call(
+        &mut second,
+        methods::consume("orders", false, Table::default()),
+        "basic.consume_ok",
+    )
+    .await;
     for order in ORDERS {
         let delivery = second.next().await;
         let Method::BasicDeliver { delivery_tag, .. } = delivery.method else {

@@ -34,7 +34,10 @@ pub async fn until<T>(what: &str, mut probe: impl AsyncFnMut() -> Option<T>) -> 
         if let Some(value) = probe().await {
             return value;
         }
-        assert!(Date::now() < deadline, "timed out after {TIMEOUT_MS} ms, waiting until {what}");
+        assert!(
+            Date::now() < deadline,
+            "timed out after {TIMEOUT_MS} ms, waiting until {what}"
+        );
         TimeoutFuture::new(20).await;
     }
 }
@@ -55,7 +58,10 @@ pub async fn read(consumer: &mut Consumer, count: usize) -> Result<Vec<Message>,
 }
 
 pub fn texts(messages: &[Message]) -> Vec<String> {
-    messages.iter().map(|message| message.text().into_owned()).collect()
+    messages
+        .iter()
+        .map(|message| message.text().into_owned())
+        .collect()
 }
 
 /// Runs one storage operation in a transaction of its own.

@@ -7,12 +7,28 @@ use wasm_bindgen_test::wasm_bindgen_test;
 use crate::support::{read, step, texts, until};
 
 #[wasm_bindgen_test]
-async fn a_consumer_reads_what_a_producer_sent_through_three_brokers_in_web_workers() -> Result<(), Error> {
-    let cluster = Cluster::builder("shop").brokers(3).topic("orders", 3).open().await?;
-    let stored = cluster.producer().send(Record::to("orders").key("ann").value("two apples")).await?;
-    step!("the record is acknowledged at partition {}, offset {}", stored.partition, stored.offset);
+async fn a_consumer_reads_what_a_producer_sent_through_three_brokers_in_web_workers()
+-> Result<(), Error> {
+    let cluster = Cluster::builder("shop")
+        .brokers(3)
+        .topic("orders", 3)
+        .open()
+        .await?;
+    let stored = cluster
+        .producer()
+        .send(Record::to("orders").key("ann").value("two apples"))
+        .await?;
+    step!(
+        "the record is acknowledged at partition {}, offset {}",
+        stored.partition,
+        stored.offset
+    );
 
-    let mut consumer = cluster.consumer("billing").from_beginning().subscribe(["orders"]).await?;
+    let mut consumer = cluster
+        .consumer("billing")
+        .from_beginning()
+        .subscribe(["orders"])
+        .await?;
     let message = consumer.next().await.unwrap()?;
     assert_eq!((message.partition, message.offset), (stored.partition, 0));
     assert_eq!(message.key.as_deref(), Some(b"ann".as_slice()));
@@ -29,8 +45,15 @@ async fn records_and_committed_offsets_are_there_after_a_reopen() -> Result<(), 
         .topic_with(NewTopic::new("orders", 1).replicas(3))
         .open()
         .await?;
-    cluster.producer().send_batch(["tea", "scones"].map(|value| Record::to("orders").value(value))).await?;
-    let mut consumer = cluster.consumer("kitchen").from_beginning().subscribe(["orders"]).await?;
+    cluster
+        .producer()
+        .send_batch(["tea", "scones"].map(|value| Record::to("orders").value(value)))
+        .await?;
+    let mut consumer = cluster
+        .consumer("kitchen")
+        .from_beginning()
+        .subscribe(["orders"])
+        .await?;
     assert_eq!(texts(&read(&mut consumer, 1).await?), ["tea"]);
     assert_eq!(consumer.next().await.unwrap()?.text(), "scones");
     consumer.close().await?;
@@ -40,9 +63,15 @@ async fn records_and_committed_offsets_are_there_after_a_reopen() -> Result<(), 
     let cluster = Cluster::builder("reopen").open().await?;
     let mut consumer = cluster.consumer("kitchen").subscribe(["orders"]).await?;
     assert_eq!(texts(&read(&mut consumer, 1).await?), ["scones"]);
-    let mut newcomer = cluster.consumer("billing").from_beginning().subscribe(["orders"]).await?;
+    let mut newcomer = cluster
+        .consumer("billing")
+        .from_beginning()
+        .subscribe(["orders"])
+        .await?;
     assert_eq!(texts(&read(&mut newcomer, 2).await?), ["tea", "scones"]);
-    step!("new workers have opened the databases: the group goes on with scones, and a new group reads both");
+    step!(
+        "new workers have opened the databases: the group goes on with scones, and a new group reads both"
+    );
     cluster.destroy().await
 }
 
@@ -65,8 +94,9 @@ async fn a_new_group_gets_each_record_sent_after_subscribe_until_it_commits() ->
 #[wasm_bindgen_test]
 async fn close_waits_for_the_sends_that_have_begun() -> Result<(), Error> {
     let cluster = Cluster::builder("flush").topic("orders", 1).open().await?;
-    let sends: Vec<_> =
-        (0..100).map(|_| cluster.producer().send(Record::to("orders").value("tea"))).collect();
+    let sends: Vec<_> = (0..100)
+        .map(|_| cluster.producer().send(Record::to("orders").value("tea")))
+        .collect();
     cluster.close().await?;
     for (offset, sent) in (0..).zip(sends) {
         assert_eq!(sent.await?.offset, offset);
@@ -93,16 +123,32 @@ async fn a_batch_keeps_its_bytes_headers_timestamps_and_tombstones() -> Result<(
     assert_eq!(cluster.producer().send_batch(records).await?.len(), 2);
     assert_eq!(cluster.producer().send_batch([]).await?, []);
 
-    let messages = read(&mut cluster.consumer("g").from_beginning().subscribe(["a"]).await?, 2).await?;
-    let [first, tombstone] = &messages[..] else { unreachable!() };
+    let messages = read(
+        &mut cluster
+            .consumer("g")
+            .from_beginning()
+            .subscribe(["a"])
+            .await?,
+        2,
+    )
+    .await?;
+    let [first, tombstone] = &messages[..] else {
+        unreachable!()
+    };
     assert_eq!(
         (&first.key, &first.value, first.timestamp),
         (&Some("".into()), &Some(vec![0, 255].into()), 1234)
     );
     assert_eq!(
         first.headers,
-        [("a", "1"), ("7", ""), ("a", "2"), ("__proto__", "값"), ("\u{feff}", "")]
-            .map(|(name, value)| (name.to_owned(), Some(value.into())))
+        [
+            ("a", "1"),
+            ("7", ""),
+            ("a", "2"),
+            ("__proto__", "값"),
+            ("\u{feff}", "")
+        ]
+        .map(|(name, value)| (name.to_owned(), Some(value.into())))
     );
     assert_eq!(first.header("a"), Some(b"2".as_slice()));
     assert_eq!((tombstone.offset, &tombstone.value), (1, &None));
@@ -110,10 +156,17 @@ async fn a_batch_keeps_its_bytes_headers_timestamps_and_tombstones() -> Result<(
 }
 
 #[wasm_bindgen_test]
-async fn topics_are_created_grown_and_deleted_and_a_reset_restores_those_of_the_start() -> Result<(), Error> {
-    let cluster = Cluster::builder("admin").in_memory().topic("orders", 1).open().await?;
+async fn topics_are_created_grown_and_deleted_and_a_reset_restores_those_of_the_start()
+-> Result<(), Error> {
+    let cluster = Cluster::builder("admin")
+        .in_memory()
+        .topic("orders", 1)
+        .open()
+        .await?;
     let (admin, mut events) = (cluster.admin(), cluster.events());
-    admin.create_topic(NewTopic::new("prices", 2).config("cleanup.policy", "compact")).await?;
+    admin
+        .create_topic(NewTopic::new("prices", 2).config("cleanup.policy", "compact"))
+        .await?;
     loop {
         let event = events.next().await.unwrap();
         if event.kind() == "topicCreated" && event.get("topic") == Some("prices".to_owned()) {
@@ -123,7 +176,10 @@ async fn topics_are_created_grown_and_deleted_and_a_reset_restores_those_of_the_
     admin.ensure_topic(NewTopic::new("prices", 4)).await?;
     assert_eq!(admin.partitions("prices").await?.len(), 4);
     admin.delete_topic("orders").await?;
-    until("only prices is left", async || (admin.topics().await.unwrap() == ["prices"]).then_some(())).await;
+    until("only prices is left", async || {
+        (admin.topics().await.unwrap() == ["prices"]).then_some(())
+    })
+    .await;
     cluster.reset().await?;
     assert_eq!(admin.topics().await?, ["orders"]);
     cluster.close().await?;
@@ -134,9 +190,16 @@ async fn topics_are_created_grown_and_deleted_and_a_reset_restores_those_of_the_
 #[wasm_bindgen_test]
 async fn a_committer_never_commits_past_an_unfinished_message() -> Result<(), Error> {
     let cluster = Cluster::builder("unordered").in_memory().open().await?;
-    cluster.producer().send_batch(vec![Record::to("orders"); 5]).await?;
+    cluster
+        .producer()
+        .send_batch(vec![Record::to("orders"); 5])
+        .await?;
     for (first, finished) in [(0, vec![0, 2]), (1, vec![2, 1, 0])] {
-        let mut consumer = cluster.consumer("g").from_beginning().subscribe(["orders"]).await?;
+        let mut consumer = cluster
+            .consumer("g")
+            .from_beginning()
+            .subscribe(["orders"])
+            .await?;
         let committer = consumer.committer();
         let messages: Vec<_> = consumer.by_ref().take(3).try_collect().await?;
         assert_eq!(messages[0].offset, first);
@@ -145,7 +208,17 @@ async fn a_committer_never_commits_past_an_unfinished_message() -> Result<(), Er
             committer.commit(&messages[index]).await?;
         }
     }
-    assert_eq!(cluster.consumer("g").subscribe(["orders"]).await?.next().await.unwrap()?.offset, 4);
+    assert_eq!(
+        cluster
+            .consumer("g")
+            .subscribe(["orders"])
+            .await?
+            .next()
+            .await
+            .unwrap()?
+            .offset,
+        4
+    );
     cluster.close().await
 }
 
@@ -164,14 +237,26 @@ async fn a_cluster_fits_the_context_of_a_ui_framework() -> Result<(), Error> {
 
 #[wasm_bindgen_test]
 async fn reading_without_a_group_begins_at_each_partitions_offset() -> Result<(), Error> {
-    let cluster = Cluster::builder("offsets").in_memory().topic("orders", 3).open().await?;
-    let send = |partition| cluster.producer().send(Record::to("orders").partition(partition));
+    let cluster = Cluster::builder("offsets")
+        .in_memory()
+        .topic("orders", 3)
+        .open()
+        .await?;
+    let send = |partition| {
+        cluster
+            .producer()
+            .send(Record::to("orders").partition(partition))
+    };
     for partition in [0, 0, 1, 2] {
         send(partition).await?;
     }
     let messages = cluster.read("orders", [(0, 1), (2, i64::MAX)]).await?;
     send(2).await?;
-    let mut places: Vec<_> = messages.take(3).map_ok(|it| (it.partition, it.offset)).try_collect().await?;
+    let mut places: Vec<_> = messages
+        .take(3)
+        .map_ok(|it| (it.partition, it.offset))
+        .try_collect()
+        .await?;
     places.sort_unstable();
     assert_eq!(places, [(0, 1), (1, 0), (2, 1)]);
     cluster.close().await

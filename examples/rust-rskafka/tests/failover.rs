@@ -10,12 +10,26 @@ use tabmq::{Profile, TcpCluster};
 
 #[tokio::test]
 async fn orders_survive_broker_failures() -> Result<(), Box<dyn std::error::Error>> {
-    let cluster = TcpCluster::builder().brokers(3).profile(Profile::Lab).start()?;
-    let client = ClientBuilder::new(cluster.bootstrap_servers().split(',').map(String::from).collect())
-        .build()
+    let cluster = TcpCluster::builder()
+        .brokers(3)
+        .profile(Profile::Lab)
+        .start()?;
+    let client = ClientBuilder::new(
+        cluster
+            .bootstrap_servers()
+            .split(',')
+            .map(String::from)
+            .collect(),
+    )
+    .build()
+    .await?;
+    client
+        .controller_client()?
+        .create_topic("orders", 1, 3, 5000)
         .await?;
-    client.controller_client()?.create_topic("orders", 1, 3, 5000).await?;
-    let orders = client.partition_client("orders", 0, UnknownTopicHandling::Retry).await?;
+    let orders = client
+        .partition_client("orders", 0, UnknownTopicHandling::Retry)
+        .await?;
 
     for broker in 1..=3 {
         cluster.kill(broker)?;
@@ -26,12 +40,17 @@ async fn orders_survive_broker_failures() -> Result<(), Box<dyn std::error::Erro
             headers: [].into(),
             timestamp,
         };
-        orders.produce(vec![record], Compression::NoCompression).await?;
+        orders
+            .produce(vec![record], Compression::NoCompression)
+            .await?;
         cluster.start(broker)?;
     }
 
     let (records, _) = orders.fetch_records(0, 1..1_000_000, 1000).await?;
-    let mut values: Vec<_> = records.into_iter().filter_map(|found| found.record.value).collect();
+    let mut values: Vec<_> = records
+        .into_iter()
+        .filter_map(|found| found.record.value)
+        .collect();
     // rskafka's producer is not idempotent, so a retry may repeat a record.
     values.dedup();
     assert_eq!(values, [b"order 1", b"order 2", b"order 3"]);

@@ -10,15 +10,27 @@ fn main() {
 }
 
 async fn run() -> Result<(), tabmq::Error> {
-    let cluster = Cluster::builder("shop").brokers(3).topic("orders", 3).open().await?;
-    let mut consumer = cluster.consumer("billing").from_beginning().subscribe(["orders"]).await?;
+    let cluster = Cluster::builder("shop")
+        .brokers(3)
+        .topic("orders", 3)
+        .open()
+        .await?;
+    let mut consumer = cluster
+        .consumer("billing")
+        .from_beginning()
+        .subscribe(["orders"])
+        .await?;
     enable_form(cluster.producer());
     element("status").set_text_content(Some("Ready."));
 
     while let Some(message) = consumer.next().await {
         let message = message?;
         let item = document().create_element("li").unwrap_throw();
-        item.set_text_content(Some(&format!("{} (partition {})", message.text(), message.partition)));
+        item.set_text_content(Some(&format!(
+            "{} (partition {})",
+            message.text(),
+            message.partition
+        )));
         element("billed").append_child(&item).unwrap_throw();
         // If the commit fails, the group gets the order again.
         report(consumer.commit(&message).await);
@@ -29,7 +41,9 @@ async fn run() -> Result<(), tabmq::Error> {
 fn enable_form(producer: Producer) {
     let submit = Closure::<dyn Fn(Event)>::new(move |event: Event| {
         event.prevent_default();
-        let order = element("order").unchecked_into::<HtmlInputElement>().value();
+        let order = element("order")
+            .unchecked_into::<HtmlInputElement>()
+            .value();
         let sent = producer.send(Record::to("orders").key(&order).value(&order));
         spawn_local(async { report(sent.await) });
     });
@@ -46,7 +60,9 @@ fn report<T>(result: Result<T, tabmq::Error>) {
 }
 
 fn document() -> Document {
-    web_sys::window().and_then(|window| window.document()).unwrap_throw()
+    web_sys::window()
+        .and_then(|window| window.document())
+        .unwrap_throw()
 }
 
 fn element(id: &str) -> Element {

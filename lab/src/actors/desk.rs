@@ -41,65 +41,124 @@ impl Desk {
     pub fn new(lab: &mut Observed, spec: Rc<ConsumerSpec>) -> Self {
         let outlet = spec.written().next().map(|_| {
             let (id, timeout) = (spec.client.to_string(), duration(TRANSACTION_TIMEOUT_MS));
-            let transactional = spec.transactional.then_some(TransactionalOptions { id, timeout });
-            let options =
-                ProducerOptions { transactional, ..producer_options(&spec.client, lab.world.ids()) };
+            let transactional = spec
+                .transactional
+                .then_some(TransactionalOptions { id, timeout });
+            let options = ProducerOptions {
+                transactional,
+                ..producer_options(&spec.client, lab.world.ids())
+            };
             Outlet::new(lab, Acks::ALL, options)
         });
-        let desk = Self { spec, outlet, tasks: VecDeque::new(), since: None };
+        let desk = Self {
+            spec,
+            outlet,
+            tasks: VecDeque::new(),
+            since: None,
+        };
         desk.reading(lab).topics.push((*desk.spec.topic).into());
         desk
     }
 
     pub fn put(&mut self, lab: &Observed, batch: &FetchedBatch, first: u64) {
         let tp = TopicPartition::new(batch.topic.clone(), batch.partition);
-        self.tasks.extend(batch.records.iter().zip(first..).filter_map(|(record, delivery)| {
-            let by_place = || Some(lab.ledger.partitions.get(&tp)?.slots.get(&record.offset)?.record);
-            Some(Task {
-                record: known_id(&lab.ledger.records, &tp, record).or_else(by_place)?,
-                place: Place { tp: tp.clone(), offset: record.offset },
-                delivery,
-                is_poison: record.value.as_ref().is_some_and(|value| value == POISON),
-                retries: 0,
-            })
-        }));
+        self.tasks.extend(
+            batch
+                .records
+                .iter()
+                .zip(first..)
+                .filter_map(|(record, delivery)| {
+                    let by_place = || {
+                        Some(
+                            lab.ledger
+                                .partitions
+                                .get(&tp)?
+                                .slots
+                                .get(&record.offset)?
+                                .record,
+                        )
+                    };
+                    Some(Task {
+                        record: known_id(&lab.ledger.records, &tp, record).or_else(by_place)?,
+                        place: Place {
+                            tp: tp.clone(),
+                            offset: record.offset,
+                        },
+                        delivery,
+                        is_poison: record.value.as_ref().is_some_and(|value| value == POISON),
+                        retries: 0,
+                    })
+                }),
+        );
     }
 
     /// Works on the first task. Returns it after its last attempt, as poison if it must not be acknowledged.
     pub fn work(&mut self, lab: &mut Observed, status: &mut Status) -> Option<Task> {
-        let Task { record, place, is_poison, retries, .. } = self.tasks.front()?.clone();
+        let Task {
+            record,
+            place,
+            is_poison,
+            retries,
+            ..
+        } = self.tasks.front()?.clone();
         if self.since.is_none() {
             (self.since, status.working) = (Some(lab.now()), Some(record));
             let uses = self.reading(lab).uses.entry(record).or_default();
             uses.delivered += 1;
-            let what = What::Delivered { place: place.clone(), times: uses.delivered };
+            let what = What::Delivered {
+                place: place.clone(),
+                times: uses.delivered,
+            };
             note(lab, &self.spec.client, Some(record), what);
         }
-        self.since.take_if(|since| *since + status.pace_ms <= lab.now())?;
+        self.since
+            .take_if(|since| *since + status.pace_ms <= lab.now())?;
         let service = self.spec.service.clone();
         let has_failed = is_poison || service.fails(&mut lab.rng);
         if has_failed {
-            note(lab, &self.spec.client, Some(record), What::Failed { error: POISON.to_owned() });
+            note(
+                lab,
+                &self.spec.client,
+                Some(record),
+                What::Failed {
+                    error: POISON.to_owned(),
+                },
+            );
             if retries < service.retries.0 {
-                (self.since, self.tasks[0].retries) = (Some(lab.now() + service.retry_ms.0), retries + 1);
+                (self.since, self.tasks[0].retries) =
+                    (Some(lab.now() + service.retry_ms.0), retries + 1);
                 return None;
             }
         }
         status.working = None;
         if has_failed {
             self.forward(lab, record, true);
-            return Some(Task { is_poison: !service.gives_up(), ..self.tasks.pop_front()? });
+            return Some(Task {
+                is_poison: !service.gives_up(),
+                ..self.tasks.pop_front()?
+            });
         }
         let original = lab.ledger.records[record].original;
         let reading = self.reading(lab);
         let uses = reading.uses.entry(record).or_default();
         uses.processed += 1;
-        reading.order.extend((uses.processed == 1).then_some(record));
+        reading
+            .order
+            .extend((uses.processed == 1).then_some(record));
         let times = reading.times.entry(original).or_default();
         *times += 1;
         status.count_processed(record, *times > 1);
-        note(lab, &self.spec.client, Some(record), What::Processed { place });
-        if self.spec.crash_after.is_some_and(|count| count.0 == status.done) {
+        note(
+            lab,
+            &self.spec.client,
+            Some(record),
+            What::Processed { place },
+        );
+        if self
+            .spec
+            .crash_after
+            .is_some_and(|count| count.0 == status.done)
+        {
             status.state = Process::Crashed;
             return None;
         }
@@ -108,23 +167,45 @@ impl Desk {
     }
 
     fn forward(&mut self, lab: &mut Observed, record: RecordId, has_failed: bool) {
-        let Some(outlet) = &mut self.outlet else { return };
+        let Some(outlet) = &mut self.outlet else {
+            return;
+        };
         let route = lab.ledger.routes.get(&record).cloned().unwrap_or_default();
         let (targets, route) = self.spec.service.onward(&route, has_failed);
         let output = self.spec.output.iter().filter(|_| !has_failed);
         for topic in output.chain(targets.iter().map(|target| &target.name)) {
-            let Entry { number, key, content, original, .. } = lab.ledger.records[record].clone();
+            let Entry {
+                number,
+                key,
+                content,
+                original,
+                ..
+            } = lab.ledger.records[record].clone();
             if !targets.is_empty() {
-                lab.ledger.routes.insert(lab.ledger.records.len(), route.clone());
+                lab.ledger
+                    .routes
+                    .insert(lab.ledger.records.len(), route.clone());
             }
             let (topic, original) = ((**topic).into(), Some(original));
-            outlet.send(lab, Draft { topic, number, key, content, partition: None, original });
+            outlet.send(
+                lab,
+                Draft {
+                    topic,
+                    number,
+                    key,
+                    content,
+                    partition: None,
+                    original,
+                },
+            );
         }
     }
 
     /// Takes its producer's results. Returns true once everything that it has written is stored.
     pub fn flush(&mut self, lab: &mut Observed, status: &mut Status) -> bool {
-        let Some(outlet) = &mut self.outlet else { return true };
+        let Some(outlet) = &mut self.outlet else {
+            return true;
+        };
         outlet.act(lab);
         // To go on would leave a record out.
         if outlet.has_failed {
@@ -134,18 +215,26 @@ impl Desk {
     }
 
     pub fn take(&mut self, lab: &mut Observed, what: &ToClient) -> bool {
-        self.outlet.as_mut().is_some_and(|outlet| outlet.line.take(lab, what))
+        self.outlet
+            .as_mut()
+            .is_some_and(|outlet| outlet.line.take(lab, what))
     }
 
     pub fn close(&mut self, lab: &mut Observed, status: &mut Status) {
-        self.outlet.iter_mut().for_each(|outlet| outlet.hang_up(lab));
+        self.outlet
+            .iter_mut()
+            .for_each(|outlet| outlet.hang_up(lab));
         self.assign(lab, status, Vec::new());
     }
 
     pub fn hear(&self, lab: &mut Observed, status: &mut Status, event: ConsumerEvent) {
         match event {
             ConsumerEvent::Assigned { partitions, .. } => {
-                self.assign(lab, status, partitions.values().flatten().copied().collect());
+                self.assign(
+                    lab,
+                    status,
+                    partitions.values().flatten().copied().collect(),
+                );
             }
             ConsumerEvent::Revoked(revoked) => {
                 let mut kept = status.partitions.clone();
@@ -153,7 +242,8 @@ impl Desk {
                 self.assign(lab, status, kept);
             }
             ConsumerEvent::Lost => self.assign(lab, status, Vec::new()),
-            ConsumerEvent::NotAcknowledged { error, .. } | ConsumerEvent::PartitionFailed(error) => {
+            ConsumerEvent::NotAcknowledged { error, .. }
+            | ConsumerEvent::PartitionFailed(error) => {
                 fail(lab, &self.spec.client, None, &error);
             }
             ConsumerEvent::Crashed(error) => {
@@ -170,19 +260,27 @@ impl Desk {
         if before == partitions || self.spec.protocol == Protocol::Share {
             return;
         }
-        let (now, tp) = (lab.now(), |index: &i32| TopicPartition::new(&*self.spec.topic, *index));
+        let (now, tp) = (lab.now(), |index: &i32| {
+            TopicPartition::new(&*self.spec.topic, *index)
+        });
         for index in before.iter().filter(|index| !partitions.contains(index)) {
             self.reading(lab).unowned.insert(tp(index), now);
             lab.ledger.count("revoked", &self.spec.group);
         }
         let reading = self.reading(lab);
         for index in &partitions {
-            reading.paused_ms += reading.unowned.remove(&tp(index)).map_or(0, |since| now - since);
+            reading.paused_ms += reading
+                .unowned
+                .remove(&tp(index))
+                .map_or(0, |since| now - since);
         }
         note(lab, &self.spec.client, None, What::Assigned { partitions });
     }
 
     fn reading<'a>(&self, lab: &'a mut Observed) -> &'a mut Reading {
-        lab.ledger.groups.entry(self.spec.group.clone()).or_default()
+        lab.ledger
+            .groups
+            .entry(self.spec.group.clone())
+            .or_default()
     }
 }

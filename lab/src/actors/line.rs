@@ -19,7 +19,10 @@ const REQUEST_TIMEOUT_MS: i32 = 5000;
 pub fn client_options(name: &Name, brokers: Vec<BrokerId>) -> ClientOptions {
     ClientOptions {
         client_id: name.to_string(),
-        bootstrap: brokers.iter().map(|id| (format!("broker-{id}"), 9092)).collect(),
+        bootstrap: brokers
+            .iter()
+            .map(|id| (format!("broker-{id}"), 9092))
+            .collect(),
         request_timeout: duration(REQUEST_TIMEOUT_MS),
     }
 }
@@ -35,7 +38,13 @@ pub struct Line<C: Client> {
 
 impl<C: Client> Line<C> {
     pub fn new(name: Name, client: C) -> Self {
-        Self { name, wired: Wired::new(client), wake_at: None, calls: 0, said: VecDeque::new() }
+        Self {
+            name,
+            wired: Wired::new(client),
+            wake_at: None,
+            calls: 0,
+            said: VecDeque::new(),
+        }
     }
 
     pub fn client(&self) -> &C {
@@ -50,7 +59,10 @@ impl<C: Client> Line<C> {
 
     /// Passes on what has arrived. Returns false if it is for another client.
     pub fn take(&mut self, lab: &mut Observed, what: &ToClient) -> bool {
-        self.wired.input_for(what).map(|input| self.give(lab, input)).is_some()
+        self.wired
+            .input_for(what)
+            .map(|input| self.give(lab, input))
+            .is_some()
     }
 
     /// The next result or event.
@@ -67,14 +79,20 @@ impl<C: Client> Line<C> {
 
     fn give(&mut self, lab: &mut Observed, input: ClientInput<C::Call>) {
         lab.recorder.client = Some(self.name.clone());
-        self.wake_at = self.wired.give(&mut lab.world, input, |said| self.said.push_back(said));
+        self.wake_at = self
+            .wired
+            .give(&mut lab.world, input, |said| self.said.push_back(said));
         lab.observe();
     }
 }
 
 /// Notes what a program does. It is the cause of what the program's client does next.
 pub fn note(lab: &mut Observed, program: &Name, record: Option<RecordId>, what: What) {
-    let fact = lab.recorder.note(Node::Client(program.clone()), record.into_iter().collect(), what);
+    let fact = lab.recorder.note(
+        Node::Client(program.clone()),
+        record.into_iter().collect(),
+        what,
+    );
     lab.recorder.cause = Cause::Fact(fact.id);
 }
 

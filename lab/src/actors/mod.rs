@@ -60,7 +60,12 @@ impl Actor {
     /// An actor that has not started yet.
     pub fn new(spec: Spec) -> Self {
         let (name, topic, pace, count) = match &spec {
-            Spec::Producer(spec) => (spec.client.clone(), spec.topic.clone(), spec.every_ms, spec.count),
+            Spec::Producer(spec) => (
+                spec.client.clone(),
+                spec.topic.clone(),
+                spec.every_ms,
+                spec.count,
+            ),
             Spec::Consumer(spec) => (spec.client.clone(), spec.topic.clone(), spec.work_ms, None),
         };
         let status = Status {
@@ -72,7 +77,15 @@ impl Actor {
             working: None,
             received: VecDeque::new(),
         };
-        Self { name, topic, spec, next: None, status, loses_ack: false, program: None }
+        Self {
+            name,
+            topic,
+            spec,
+            next: None,
+            status,
+            loses_ack: false,
+            program: None,
+        }
     }
 
     pub fn service(&self) -> &Service {
@@ -83,7 +96,11 @@ impl Actor {
     }
 
     pub fn group(&self) -> Option<&Name> {
-        if let Spec::Consumer(spec) = &self.spec { Some(&spec.group) } else { None }
+        if let Spec::Consumer(spec) = &self.spec {
+            Some(&spec.group)
+        } else {
+            None
+        }
     }
 
     /// True while it has records to send, results to wait for, or a record to process.
@@ -96,14 +113,24 @@ impl Actor {
 
     /// True if it has fetched a record, and is still going to process it.
     pub fn holds(&self, record: RecordId) -> bool {
-        let Some(Program::Reader(reader)) = &self.program else { return false };
+        let Some(Program::Reader(reader)) = &self.program else {
+            return false;
+        };
         reader.desk.tasks.iter().any(|task| task.record == record)
     }
 
     /// Kafka's name of the error because of which a producer tries again.
     pub fn hindrance(&self, lab: &Observed) -> Option<String> {
-        let Some(Program::Sender(sender)) = &self.program else { return None };
-        sender.outlet.line.client().delay(lab.world.now())?.error.map(wire_name)
+        let Some(Program::Sender(sender)) = &self.program else {
+            return None;
+        };
+        sender
+            .outlet
+            .line
+            .client()
+            .delay(lab.world.now())?
+            .error
+            .map(wire_name)
     }
 
     pub fn change(&mut self, lab: &mut Observed, to: Process) -> Done {
@@ -121,7 +148,11 @@ impl Actor {
 
     pub fn send(&mut self, lab: &mut Observed, key: Option<Name>, content: Content) -> Done {
         let Some(Program::Sender(sender)) = &mut self.program else {
-            return Err(coded!("notProducer", "{name} is not a running producer", name = self.name));
+            return Err(coded!(
+                "notProducer",
+                "{name} is not a running producer",
+                name = self.name
+            ));
         };
         sender.send(lab, &mut self.status, key, content);
         Ok(())
@@ -133,7 +164,11 @@ impl Actor {
             Some(Program::Reader(_)) if !self.status.partitions.is_empty() => {
                 Ok(self.status.partitions.clone())
             }
-            _ => Err(coded!("notAssigned", "{name} has no partitions of a consumer group", name = self.name)),
+            _ => Err(coded!(
+                "notAssigned",
+                "{name} has no partitions of a consumer group",
+                name = self.name
+            )),
         }
     }
 
@@ -146,11 +181,19 @@ impl Actor {
     /// Takes what has arrived. Returns false if it is for somebody else.
     pub fn take(&mut self, lab: &mut Observed, what: &ToClient) -> bool {
         let closed = ToClient::Closed(what.conn());
-        let what = if self.breaks_connection(lab, what) { &closed } else { what };
+        let what = if self.breaks_connection(lab, what) {
+            &closed
+        } else {
+            what
+        };
         let is_taken = match &mut self.program {
             Some(Program::Sender(sender)) => sender.outlet.line.take(lab, what),
-            Some(Program::Reader(reader)) => reader.line.take(lab, what) || reader.desk.take(lab, what),
-            Some(Program::Worker(worker)) => worker.line.take(lab, what) || worker.desk.take(lab, what),
+            Some(Program::Reader(reader)) => {
+                reader.line.take(lab, what) || reader.desk.take(lab, what)
+            }
+            Some(Program::Worker(worker)) => {
+                worker.line.take(lab, what) || worker.desk.take(lab, what)
+            }
             None => false,
         };
         if is_taken {
@@ -175,8 +218,12 @@ impl Actor {
             None => return,
         }
         if let state @ (Process::Stopped | Process::Crashed) = self.status.state {
-            let ended =
-                lab.recorder.add(Node::Client(self.name.clone()), None, Vec::new(), What::Process { state });
+            let ended = lab.recorder.add(
+                Node::Client(self.name.clone()),
+                None,
+                Vec::new(),
+                What::Process { state },
+            );
             lab.recorder.cause = Cause::Fact(ended.id);
             self.end(lab);
         }
@@ -186,10 +233,10 @@ impl Actor {
         if !self.loses_ack || lab.recorder.owner(what.conn()) != Some(&self.name) {
             return false;
         }
-        let ack = lab
-            .recorder
-            .arrived
-            .take_if(|fact| fact.frame().is_some_and(|frame| frame.api == ApiKey::Produce));
+        let ack = lab.recorder.arrived.take_if(|fact| {
+            fact.frame()
+                .is_some_and(|frame| frame.api == ApiKey::Produce)
+        });
         let Some(ack) = ack else { return false };
         self.loses_ack = false;
         lab.recorder.dropped(&ack);

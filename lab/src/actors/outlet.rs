@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use tabmq_base::types::{BrokerId, Compression, Offset, TopicName, TopicPartition};
 use tabmq_client::{
-    CallId, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerRecord, ProducerReply, SendResult,
+    CallId, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerRecord, ProducerReply,
+    SendResult,
 };
 use tabmq_sim::Said;
 
@@ -54,8 +55,16 @@ pub struct Draft {
 
 impl Outlet {
     pub fn new(lab: &mut Observed, acks: Acks, options: ProducerOptions) -> Self {
-        let line = Line::new(Name::of(&options.client.client_id), Producer::new(options, lab.rng.next_u64()));
-        Self { line, acks, calls: BTreeMap::new(), has_failed: false }
+        let line = Line::new(
+            Name::of(&options.client.client_id),
+            Producer::new(options, lab.rng.next_u64()),
+        );
+        Self {
+            line,
+            acks,
+            calls: BTreeMap::new(),
+            has_failed: false,
+        }
     }
 
     pub fn is_idle(&self) -> bool {
@@ -69,7 +78,14 @@ impl Outlet {
     pub fn send(
         &mut self,
         lab: &mut Observed,
-        Draft { topic, number, key, content, partition, original }: Draft,
+        Draft {
+            topic,
+            number,
+            key,
+            content,
+            partition,
+            original,
+        }: Draft,
     ) {
         let (id, name) = (lab.ledger.records.len(), &self.line.name);
         let record = ProducerRecord {
@@ -98,15 +114,21 @@ impl Outlet {
         });
         note(lab, name, Some(id), What::Sent);
         let topics = vec![(topic, vec![record])];
-        let call =
-            ProducerCall::Send { topics, acks: self.acks.0, compression: Compression::None, timeout: None };
+        let call = ProducerCall::Send {
+            topics,
+            acks: self.acks.0,
+            compression: Compression::None,
+            timeout: None,
+        };
         self.calls.insert(self.line.call(lab, call), Some(id));
     }
 
     /// Takes results.
     pub fn act(&mut self, lab: &mut Observed) {
         while let Some(said) = self.line.next(lab) {
-            let Said::Reply(call, result) = said else { continue };
+            let Said::Reply(call, result) = said else {
+                continue;
+            };
             // One response ends many calls, and is the cause of each.
             let cause = lab.recorder.cause.clone();
             match (self.calls.remove(&call).flatten(), result) {
@@ -114,7 +136,9 @@ impl Outlet {
                 (_, Ok(_)) => {}
                 (record, Err(error)) => {
                     self.has_failed = true;
-                    record.into_iter().for_each(|id| lab.ledger.records[id].told = Told::Failed);
+                    record
+                        .into_iter()
+                        .for_each(|id| lab.ledger.records[id].told = Told::Failed);
                     fail(lab, &self.line.name, record, &error);
                 }
             }
@@ -124,16 +148,26 @@ impl Outlet {
 
     pub fn hang_up(&mut self, lab: &mut Observed) {
         self.line.hang_up(lab);
-        self.calls.values().flatten().for_each(|id| lab.ledger.records[*id].told = Told::Unknown);
+        self.calls
+            .values()
+            .flatten()
+            .for_each(|id| lab.ledger.records[*id].told = Told::Unknown);
     }
 
     fn sent(&self, lab: &mut Observed, id: RecordId, result: Option<&SendResult>) {
         let place = result.and_then(|result| {
             let tp = TopicPartition::new(lab.ledger.records[id].topic.clone(), result.partition);
-            Some(Place { tp, offset: Offset(result.base_offset?) })
+            Some(Place {
+                tp,
+                offset: Offset(result.base_offset?),
+            })
         });
         let (now, entry) = (lab.now(), &mut lab.ledger.records[id]);
-        entry.told = if self.acks.0 == 0 { Told::Written(now) } else { Told::Acked(now) };
+        entry.told = if self.acks.0 == 0 {
+            Told::Written(now)
+        } else {
+            Told::Acked(now)
+        };
         entry.sent_to = result.map(|result| result.partition);
         entry.place = place.clone().or(entry.place.take());
         note(lab, &self.line.name, Some(id), What::Acked { place });

@@ -14,7 +14,8 @@ use std::rc::Rc;
 
 use tabmq_base::types::TopicName;
 use tabmq_client::{
-    Assignor, CallId, Consumer, ConsumerCall, ConsumerOptions, ConsumerReply, GroupProtocol, ProducerCall,
+    Assignor, CallId, Consumer, ConsumerCall, ConsumerOptions, ConsumerReply, GroupProtocol,
+    ProducerCall,
 };
 use tabmq_sim::Said;
 
@@ -57,19 +58,39 @@ impl Reader {
         let mut line = Line::new(spec.client.clone(), Consumer::new(options(lab, &spec)));
         line.call(
             lab,
-            ConsumerCall::Subscribe { topics: vec![topic.clone()], from_beginning: spec.from_beginning },
+            ConsumerCall::Subscribe {
+                topics: vec![topic.clone()],
+                from_beginning: spec.from_beginning,
+            },
         );
         line.call(lab, ConsumerCall::Start);
-        Self { line, desk: Desk::new(lab, spec), topic, phase: Phase::Poll, awaited: None, batch: (0, 0) }
+        Self {
+            line,
+            desk: Desk::new(lab, spec),
+            topic,
+            phase: Phase::Poll,
+            awaited: None,
+            batch: (0, 0),
+        }
     }
 
     pub fn seek(&mut self, lab: &mut Observed, partition: i32, offset: i64) {
-        self.line.call(lab, ConsumerCall::Seek { topic: self.topic.clone(), partition, offset });
+        self.line.call(
+            lab,
+            ConsumerCall::Seek {
+                topic: self.topic.clone(),
+                partition,
+                offset,
+            },
+        );
     }
 
     pub fn act(&mut self, lab: &mut Observed, status: &mut Status) {
         self.listen(lab, status);
-        if self.desk.flush(lab, status) && self.awaited.is_none() && status.state != Process::Crashed {
+        if self.desk.flush(lab, status)
+            && self.awaited.is_none()
+            && status.state != Process::Crashed
+        {
             self.phase = self.go_on(lab, status);
         }
     }
@@ -81,9 +102,14 @@ impl Reader {
             }
             match said {
                 Said::Reply(_, Ok(ConsumerReply::Batches(batches))) => {
-                    let Some(batch) = batches.first() else { continue };
+                    let Some(batch) = batches.first() else {
+                        continue;
+                    };
                     self.desk.put(lab, batch, 0);
-                    self.batch = (batch.partition, batch.records.last().map_or(0, |last| last.offset.0 + 1));
+                    self.batch = (
+                        batch.partition,
+                        batch.records.last().map_or(0, |last| last.offset.0 + 1),
+                    );
                     self.phase = Phase::Prepare;
                 }
                 Said::Reply(_, Ok(_)) => {}
@@ -95,17 +121,26 @@ impl Reader {
 
     /// Does what the phase asks for, and returns the next phase.
     fn go_on(&mut self, lab: &mut Observed, status: &mut Status) -> Phase {
-        let (spec, topic, (partition, next)) = (self.desk.spec.clone(), self.topic.clone(), self.batch);
+        let (spec, topic, (partition, next)) =
+            (self.desk.spec.clone(), self.topic.clone(), self.batch);
         let commit = |when| {
-            (spec.commit == when).then(|| ConsumerCall::Commit(vec![(topic.clone(), partition, next, None)]))
+            (spec.commit == when)
+                .then(|| ConsumerCall::Commit(vec![(topic.clone(), partition, next, None)]))
         };
-        let (call, phase) = match (self.phase, self.desk.outlet.as_mut().filter(|_| spec.transactional)) {
+        let (call, phase) = match (
+            self.phase,
+            self.desk.outlet.as_mut().filter(|_| spec.transactional),
+        ) {
             (Phase::Poll, _) if status.state == Process::Stopping => {
                 (Some(ConsumerCall::Close), Phase::Closed)
             }
-            (Phase::Poll, _) => {
-                (Some(ConsumerCall::Poll { batches_max: 1, wait: duration(POLL_WAIT_MS) }), Phase::Poll)
-            }
+            (Phase::Poll, _) => (
+                Some(ConsumerCall::Poll {
+                    batches_max: 1,
+                    wait: duration(POLL_WAIT_MS),
+                }),
+                Phase::Poll,
+            ),
             (Phase::Prepare, Some(transaction)) => {
                 transaction.call(lab, ProducerCall::Begin);
                 (None, Phase::Work)
@@ -116,17 +151,38 @@ impl Reader {
                     self.desk.tasks.clear();
                     self.batch.1 = task.place.offset.0;
                 }
-                (None, if self.desk.tasks.is_empty() { Phase::Commit } else { Phase::Work })
+                (
+                    None,
+                    if self.desk.tasks.is_empty() {
+                        Phase::Commit
+                    } else {
+                        Phase::Work
+                    },
+                )
             }
             (Phase::Commit, Some(transaction)) => {
                 let offsets = vec![(topic, partition, next)];
                 let group = spec.group.to_string();
-                transaction.call(lab, ProducerCall::SendOffsets { group, member: None, offsets });
+                transaction.call(
+                    lab,
+                    ProducerCall::SendOffsets {
+                        group,
+                        member: None,
+                        offsets,
+                    },
+                );
                 transaction.call(lab, ProducerCall::End { commit: true });
                 (None, Phase::Finish)
             }
             (Phase::Commit, None) => (commit(Commit::After), Phase::Finish),
-            (Phase::Finish, _) => (Some(ConsumerCall::Processed { topic, partition, next }), Phase::Poll),
+            (Phase::Finish, _) => (
+                Some(ConsumerCall::Processed {
+                    topic,
+                    partition,
+                    next,
+                }),
+                Phase::Poll,
+            ),
             (Phase::Closed, _) => {
                 status.state = Process::Stopped;
                 (None, Phase::Closed)
@@ -142,9 +198,10 @@ fn options(lab: &mut Observed, spec: &ConsumerSpec) -> ConsumerOptions {
         client: client_options(&spec.client, lab.world.ids()),
         group_id: Some(spec.group.to_string()),
         protocol: match spec.protocol {
-            Protocol::Consumer => {
-                GroupProtocol::Consumer { member_id: lab.rng.uuid().to_string(), assignor: None }
-            }
+            Protocol::Consumer => GroupProtocol::Consumer {
+                member_id: lab.rng.uuid().to_string(),
+                assignor: None,
+            },
             _ => GroupProtocol::Classic,
         },
         assignors: vec![match spec.protocol {

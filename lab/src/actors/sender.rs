@@ -20,7 +20,10 @@ pub struct Sender {
 
 impl Sender {
     pub fn start(lab: &mut Observed, spec: Rc<ProducerSpec>) -> Self {
-        let given = spec.bootstrap.as_ref().map(|brokers| brokers.iter().map(|id| BrokerId(id.0)).collect());
+        let given = spec
+            .bootstrap
+            .as_ref()
+            .map(|brokers| brokers.iter().map(|id| BrokerId(id.0)).collect());
         let options = ProducerOptions {
             idempotent: spec.idempotent.unwrap_or(spec.acks == Acks::ALL),
             partitioner: match spec.partitioner {
@@ -32,13 +35,27 @@ impl Sender {
             delivery_timeout: duration(spec.timeout_ms.0),
             ..producer_options(&spec.client, given.unwrap_or_else(|| lab.world.ids()))
         };
-        Self { outlet: Outlet::new(lab, spec.acks, options), spec, last_at: None }
+        Self {
+            outlet: Outlet::new(lab, spec.acks, options),
+            spec,
+            last_at: None,
+        }
     }
 
     pub fn act(&mut self, lab: &mut Observed, status: &mut Status) {
-        if status.has_more() && self.last_at.is_none_or(|at| at + status.pace_ms <= lab.now()) {
+        if status.has_more()
+            && self
+                .last_at
+                .is_none_or(|at| at + status.pace_ms <= lab.now())
+        {
             self.last_at = Some(lab.now());
-            let key = self.spec.keys.iter().cycle().nth(status.done as usize).cloned();
+            let key = self
+                .spec
+                .keys
+                .iter()
+                .cycle()
+                .nth(status.done as usize)
+                .cloned();
             self.send(lab, status, key, Content::Plain);
         }
         self.outlet.act(lab);
@@ -47,14 +64,37 @@ impl Sender {
         }
     }
 
-    pub fn send(&mut self, lab: &mut Observed, status: &mut Status, key: Option<Name>, content: Content) {
+    pub fn send(
+        &mut self,
+        lab: &mut Observed,
+        status: &mut Status,
+        key: Option<Name>,
+        content: Content,
+    ) {
         // Kafka's clients have no random partitioner, so the program draws the partition.
-        let partition = (self.spec.partitioner == Placement::Random && key.is_none())
-            .then(|| lab.rng.below(lab.ledger.partitions_of(&self.spec.topic).count().max(1) as u64) as i32);
+        let partition = (self.spec.partitioner == Placement::Random && key.is_none()).then(|| {
+            lab.rng
+                .below(lab.ledger.partitions_of(&self.spec.topic).count().max(1) as u64)
+                as i32
+        });
         status.done += 1;
-        let earlier = lab.ledger.records.iter().filter(|entry| entry.topic.as_str() == &*self.spec.topic);
+        let earlier = lab
+            .ledger
+            .records
+            .iter()
+            .filter(|entry| entry.topic.as_str() == &*self.spec.topic);
         let number = earlier.count() as i32 + 1;
         let topic = (*self.spec.topic).into();
-        self.outlet.send(lab, Draft { topic, number, key, content, partition, original: None });
+        self.outlet.send(
+            lab,
+            Draft {
+                topic,
+                number,
+                key,
+                content,
+                partition,
+                original: None,
+            },
+        );
     }
 }

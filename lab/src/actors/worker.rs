@@ -39,7 +39,13 @@ impl Worker {
         let mut line = Line::new(spec.client.clone(), consumer);
         line.call(lab, ShareCall::Subscribe(vec![(*spec.topic).into()]));
         line.call(lab, ShareCall::Start);
-        Self { line, desk: Desk::new(lab, spec), awaited: None, finished: None, is_closed: false }
+        Self {
+            line,
+            desk: Desk::new(lab, spec),
+            awaited: None,
+            finished: None,
+            is_closed: false,
+        }
     }
 
     pub fn act(&mut self, lab: &mut Observed, status: &mut Status) {
@@ -51,8 +57,18 @@ impl Worker {
             return;
         }
         if let Some(task) = self.finished.take() {
-            let outcome = if task.is_poison { Outcome::Release } else { Outcome::Accept };
-            self.line.call(lab, ShareCall::Finish { delivery: task.delivery, outcome });
+            let outcome = if task.is_poison {
+                Outcome::Release
+            } else {
+                Outcome::Accept
+            };
+            self.line.call(
+                lab,
+                ShareCall::Finish {
+                    delivery: task.delivery,
+                    outcome,
+                },
+            );
         }
         if self.awaited.is_some() || !self.desk.tasks.is_empty() {
             return;
@@ -62,9 +78,18 @@ impl Worker {
             return;
         }
         self.is_closed = status.state == Process::Stopping;
-        let poll =
-            ShareCall::Poll { records_max: self.desk.spec.batch.0 as usize, wait: duration(POLL_WAIT_MS) };
-        self.awaited = Some(self.line.call(lab, if self.is_closed { ShareCall::Close } else { poll }));
+        let poll = ShareCall::Poll {
+            records_max: self.desk.spec.batch.0 as usize,
+            wait: duration(POLL_WAIT_MS),
+        };
+        self.awaited = Some(self.line.call(
+            lab,
+            if self.is_closed {
+                ShareCall::Close
+            } else {
+                poll
+            },
+        ));
     }
 
     fn listen(&mut self, lab: &mut Observed, status: &mut Status) {
@@ -74,9 +99,9 @@ impl Worker {
             }
             match said {
                 Said::Reply(_, Ok(ShareReply::Batches(batches))) => {
-                    batches
-                        .iter()
-                        .for_each(|locked| self.desk.put(lab, &locked.batch, locked.first_delivery));
+                    batches.iter().for_each(|locked| {
+                        self.desk.put(lab, &locked.batch, locked.first_delivery)
+                    });
                 }
                 Said::Reply(_, Ok(_)) => {}
                 Said::Reply(_, Err(error)) => fail(lab, &self.line.name, None, &error),

@@ -54,7 +54,8 @@ impl Admin {
 
     pub fn declare_exchange(&mut self, command: FactId, spec: &ExchangeSpec) -> Done {
         admit(&mut self.exchanges, spec.exchange.clone(), NAMES_MAX)?;
-        let method = methods::declare_exchange(&spec.exchange, spec.r#type.name(), Table::default());
+        let method =
+            methods::declare_exchange(&spec.exchange, spec.r#type.name(), Table::default());
         self.calls.push_back((command, method));
         Ok(())
     }
@@ -63,36 +64,77 @@ impl Admin {
         self.knows(spec.dead_letter_exchange.as_ref(), None)?;
         admit(&mut self.queues, spec.queue.clone(), NAMES_MAX)?;
         // A key alone names a queue behind the default exchange.
-        let exchange = spec.dead_letter_exchange.as_deref().or(spec.dead_letter_key.as_ref().map(|_| ""));
+        let exchange = spec
+            .dead_letter_exchange
+            .as_deref()
+            .or(spec.dead_letter_key.as_ref().map(|_| ""));
         let arguments = [
             ("x-message-ttl", spec.ttl_ms.map(|ms| Value::I32(ms.0))),
-            ("x-max-length", spec.max_length.map(|count| Value::I32(count.0))),
+            (
+                "x-max-length",
+                spec.max_length.map(|count| Value::I32(count.0)),
+            ),
             ("x-dead-letter-exchange", exchange.map(Value::text)),
-            ("x-dead-letter-routing-key", spec.dead_letter_key.as_deref().map(Value::text)),
-            ("x-single-active-consumer", spec.single_active_consumer.filter(|is_on| *is_on).map(Value::Bool)),
+            (
+                "x-dead-letter-routing-key",
+                spec.dead_letter_key.as_deref().map(Value::text),
+            ),
+            (
+                "x-single-active-consumer",
+                spec.single_active_consumer
+                    .filter(|is_on| *is_on)
+                    .map(Value::Bool),
+            ),
         ];
-        let arguments = arguments.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
-        self.calls.push_back((command, methods::declare_queue(&spec.queue, arguments)));
+        let arguments = arguments
+            .into_iter()
+            .filter_map(|(name, value)| Some((name, value?)))
+            .collect();
+        self.calls
+            .push_back((command, methods::declare_queue(&spec.queue, arguments)));
         Ok(())
     }
 
-    pub fn bind(&mut self, command: FactId, BindingSpec { exchange, queue, pattern }: &BindingSpec) -> Done {
+    pub fn bind(
+        &mut self,
+        command: FactId,
+        BindingSpec {
+            exchange,
+            queue,
+            pattern,
+        }: &BindingSpec,
+    ) -> Done {
         self.knows(Some(exchange), Some(queue))?;
-        admit(&mut self.bindings, (exchange.clone(), queue.clone(), pattern.to_string()), BINDINGS_MAX)?;
-        self.calls.push_back((command, methods::bind(queue, exchange, pattern)));
+        admit(
+            &mut self.bindings,
+            (exchange.clone(), queue.clone(), pattern.to_string()),
+            BINDINGS_MAX,
+        )?;
+        self.calls
+            .push_back((command, methods::bind(queue, exchange, pattern)));
         Ok(())
     }
 
     pub fn unbind(
         &mut self,
         command: FactId,
-        BindingSpec { exchange, queue, pattern }: &BindingSpec,
+        BindingSpec {
+            exchange,
+            queue,
+            pattern,
+        }: &BindingSpec,
     ) -> Done {
         self.knows(Some(exchange), Some(queue))?;
-        self.bindings.remove(&(exchange.clone(), queue.clone(), pattern.to_string()));
+        self.bindings
+            .remove(&(exchange.clone(), queue.clone(), pattern.to_string()));
         let [queue, exchange, routing_key] =
             [&**queue, &**exchange, &**pattern].map(|text| Bytes::from(text.to_owned()));
-        let method = Method::QueueUnbind { queue, exchange, routing_key, arguments: Table::default() };
+        let method = Method::QueueUnbind {
+            queue,
+            exchange,
+            routing_key,
+            arguments: Table::default(),
+        };
         self.calls.push_back((command, method));
         Ok(())
     }
@@ -100,7 +142,11 @@ impl Admin {
     /// Fails unless earlier commands have declared these.
     pub fn knows(&self, exchange: Option<&Name>, queue: Option<&Name>) -> Done {
         if let Some(exchange) = exchange.filter(|name| !self.exchanges.contains(name)) {
-            return Err(coded!("labNoExchange", "there is no exchange {exchange}", exchange));
+            return Err(coded!(
+                "labNoExchange",
+                "there is no exchange {exchange}",
+                exchange
+            ));
         }
         match queue.filter(|name| !self.queues.contains(name)) {
             Some(queue) => Err(coded!("labNoQueue", "there is no queue {queue}", queue)),

@@ -86,22 +86,32 @@ impl Client {
             finished: VecDeque::new(),
             has_crashed: false,
         };
-        Self { spec, next: None, status, running: None }
+        Self {
+            spec,
+            next: None,
+            status,
+            running: None,
+        }
     }
 
     /// A worker's deliveries. It works on the first one.
     pub fn tasks(&self) -> impl Iterator<Item = &Task> {
-        let worker = self.running.iter().filter_map(|(program, _)| match program {
-            Program::Worker(worker) => Some(worker),
-            Program::Publisher(_) => None,
-        });
+        let worker = self
+            .running
+            .iter()
+            .filter_map(|(program, _)| match program {
+                Program::Worker(worker) => Some(worker),
+                Program::Publisher(_) => None,
+            });
         worker.flat_map(|worker| &worker.tasks)
     }
 
     /// True while it has messages to publish, confirms to wait for, or a delivery to work on.
     pub fn is_busy(&self) -> bool {
         match &self.running {
-            Some((Program::Publisher(publisher), _)) => self.status.has_more() || !publisher.is_idle(),
+            Some((Program::Publisher(publisher), _)) => {
+                self.status.has_more() || !publisher.is_idle()
+            }
             _ => self.tasks().next().is_some(),
         }
     }
@@ -109,12 +119,18 @@ impl Client {
     pub fn change(&mut self, at: &mut Context<'_>, to: Process) -> Done {
         self.status.state.allows(&self.status.name, to)?;
         self.status.state = to;
-        self.status.changed = at.lab.recorder.note(self.node(), Vec::new(), What::Process { state: to }).id;
+        self.status.changed = at
+            .lab
+            .recorder
+            .note(self.node(), Vec::new(), What::Process { state: to })
+            .id;
         match (to, &self.spec) {
             (Process::Running, Spec::Publisher(spec)) => {
                 self.start(Program::Publisher(Publisher::new(spec.clone())))
             }
-            (Process::Running, Spec::Worker(spec)) => self.start(Program::Worker(Worker::new(spec.clone()))),
+            (Process::Running, Spec::Worker(spec)) => {
+                self.start(Program::Worker(Worker::new(spec.clone())))
+            }
             (Process::Crashed, _) => self.end(at),
             _ => {}
         }
@@ -128,7 +144,11 @@ impl Client {
                 Ok(())
             }
             Some((Program::Publisher(_), _)) => Err(self.not_kafka()),
-            _ => Err(coded!("notProducer", "{name} is not a running producer", name = self.status.name)),
+            _ => Err(coded!(
+                "notProducer",
+                "{name} is not a running producer",
+                name = self.status.name
+            )),
         }
     }
 
@@ -143,7 +163,9 @@ impl Client {
 
     /// Takes what has arrived. Returns false if it is for somebody else.
     pub fn take(&mut self, host: &mut Host, now: i32, heard: &Heard) -> bool {
-        self.running.as_mut().is_some_and(|(_, connection)| connection.take(host, now, heard))
+        self.running
+            .as_mut()
+            .is_some_and(|(_, connection)| connection.take(host, now, heard))
     }
 
     /// Does what is due.
@@ -156,13 +178,19 @@ impl Client {
             let _ = self.change(at, Process::Running);
         }
         let (node, now) = (self.node(), at.lab.now());
-        let Some((program, connection)) = &mut self.running else { return };
+        let Some((program, connection)) = &mut self.running else {
+            return;
+        };
         let (recorder, mut cause) = (&mut at.lab.recorder, None);
         while let Some(said) = connection.next() {
             if let Said::Refused(error) = &said {
                 at.lab.ledger.count("failures", &self.status.name);
-                let what = What::Failed { error: error.clone() };
-                let failed = recorder.add(node.clone(), Some(self.status.changed), Vec::new(), what).id;
+                let what = What::Failed {
+                    error: error.clone(),
+                };
+                let failed = recorder
+                    .add(node.clone(), Some(self.status.changed), Vec::new(), what)
+                    .id;
                 at.ledger.cut_off(recorder, Some(&self.status.name), failed);
                 (self.status.state, cause) = (Process::Crashed, Some(failed));
             }
@@ -170,17 +198,27 @@ impl Client {
                 Program::Publisher(publisher) => {
                     publisher.hear(recorder, at.ledger, connection, said, at.server_end)
                 }
-                Program::Worker(worker) => worker.hear(recorder, at.ledger, connection, said, at.server_end),
+                Program::Worker(worker) => {
+                    worker.hear(recorder, at.ledger, connection, said, at.server_end)
+                }
             }
         }
         match program {
-            Program::Publisher(publisher) => publisher.act(recorder, at.ledger, connection, &mut self.status),
-            Program::Worker(worker) => {
-                worker.act(recorder, at.ledger, connection, &mut self.status, &mut at.lab.rng)
+            Program::Publisher(publisher) => {
+                publisher.act(recorder, at.ledger, connection, &mut self.status)
             }
+            Program::Worker(worker) => worker.act(
+                recorder,
+                at.ledger,
+                connection,
+                &mut self.status,
+                &mut at.lab.rng,
+            ),
         }
         if let state @ (Process::Stopped | Process::Crashed) = self.status.state {
-            self.status.changed = recorder.add(node, cause, Vec::new(), What::Process { state }).id;
+            self.status.changed = recorder
+                .add(node, cause, Vec::new(), What::Process { state })
+                .id;
             return self.end(at);
         }
         if at.may_connect {
@@ -194,7 +232,11 @@ impl Client {
     }
 
     fn start(&mut self, program: Program) {
-        let protocol = if self.spec.is_jms() { ProtocolKind::Stomp } else { ProtocolKind::Amqp };
+        let protocol = if self.spec.is_jms() {
+            ProtocolKind::Stomp
+        } else {
+            ProtocolKind::Amqp
+        };
         self.running = Some((program, Connection::new(self.status.name.clone(), protocol)));
     }
 
@@ -203,7 +245,12 @@ impl Client {
             connection.hang_up(at.host, at.lab.now());
         }
         if let Spec::Worker(spec) = &self.spec {
-            at.ledger.end_worker(&mut at.lab.recorder, &spec.client, spec.auto_ack, self.status.changed);
+            at.ledger.end_worker(
+                &mut at.lab.recorder,
+                &spec.client,
+                spec.auto_ack,
+                self.status.changed,
+            );
         }
     }
 }

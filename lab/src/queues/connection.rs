@@ -47,7 +47,13 @@ enum Wire {
 
 impl Connection {
     pub fn new(name: Name, protocol: ProtocolKind) -> Self {
-        Self { name, protocol, open: None, connect_at: 0, said: VecDeque::new() }
+        Self {
+            name,
+            protocol,
+            open: None,
+            connect_at: 0,
+            said: VecDeque::new(),
+        }
     }
 
     /// Connects if that is due.
@@ -56,7 +62,10 @@ impl Connection {
             let wire = if matches!(self.protocol, ProtocolKind::Stomp) {
                 Wire::Stomp(StompClient::new(&self.name))
             } else {
-                let mut client = AmqpClient::new(Login { label: self.name.to_string(), ..Login::default() });
+                let mut client = AmqpClient::new(Login {
+                    label: self.name.to_string(),
+                    ..Login::default()
+                });
                 client.send(CHANNEL, &Method::ChannelOpen);
                 Wire::Amqp(Box::new(client))
             };
@@ -85,7 +94,9 @@ impl Connection {
 
     /// Writes what was sent into the socket.
     pub fn flush(&mut self, host: &mut Host, now: i32) {
-        let Some((socket, wire)) = &mut self.open else { return };
+        let Some((socket, wire)) = &mut self.open else {
+            return;
+        };
         let bytes = match wire {
             Wire::Amqp(client) => client.take_bytes(),
             Wire::Stomp(client) => client.take_bytes(),
@@ -105,7 +116,9 @@ impl Connection {
 
     /// Takes what has arrived. Returns false if it is for another connection.
     pub fn take(&mut self, host: &mut Host, now: i32, heard: &Heard) -> bool {
-        let Some((own, wire)) = &mut self.open else { return false };
+        let Some((own, wire)) = &mut self.open else {
+            return false;
+        };
         match heard {
             Heard::Bytes(socket, bytes) if socket == own => match wire {
                 Wire::Amqp(client) => client.receive(bytes.clone()),
@@ -128,7 +141,8 @@ impl Connection {
         {
             match &received.method {
                 Method::ChannelOpenOk => self.said.push_back(Said::Opened),
-                Method::ChannelClose { reply_text, .. } | Method::ConnectionClose { reply_text, .. } => {
+                Method::ChannelClose { reply_text, .. }
+                | Method::ConnectionClose { reply_text, .. } => {
                     self.refused(host, now, String::from_utf8_lossy(reply_text).into());
                 }
                 _ => self.said.push_back(Said::Received(Box::new(received))),

@@ -90,10 +90,21 @@ impl Ledger {
     /// The counted messages whose publisher, queue or worker is `chosen`, each as often as it was counted.
     pub fn counted(&self, what: Counted, chosen: impl Fn(&str) -> bool) -> Vec<i32> {
         let is_chosen = |(number, queue, worker): &Place| {
-            queue.iter().chain(worker).chain(self.publisher_of(*number)).any(|name| chosen(subject_of(name)))
+            queue
+                .iter()
+                .chain(worker)
+                .chain(self.publisher_of(*number))
+                .any(|name| chosen(subject_of(name)))
         };
-        let places = self.counts.get(&what).into_iter().flatten().filter(|(place, _)| is_chosen(place));
-        places.flat_map(|(place, count)| std::iter::repeat_n(place.0, *count)).collect()
+        let places = self
+            .counts
+            .get(&what)
+            .into_iter()
+            .flatten()
+            .filter(|(place, _)| is_chosen(place));
+        places
+            .flat_map(|(place, count)| std::iter::repeat_n(place.0, *count))
+            .collect()
     }
 
     pub fn publisher_of(&self, number: i32) -> Option<&Name> {
@@ -101,17 +112,28 @@ impl Ledger {
     }
 
     pub fn key_of(&self, number: i32) -> Option<&Name> {
-        self.entry(number).map(|entry| &entry.key).filter(|key| !key.is_empty())
+        self.entry(number)
+            .map(|entry| &entry.key)
+            .filter(|key| !key.is_empty())
     }
 
     /// The server tells only how many groups a consumer owns. They are among these.
     pub fn keys_last_delivered_to(&self, worker: &Name) -> Vec<&Name> {
-        self.last_receivers.iter().filter(|(_, last)| *last == worker).map(|((_, key), _)| key).collect()
+        self.last_receivers
+            .iter()
+            .filter(|(_, last)| *last == worker)
+            .map(|((_, key), _)| key)
+            .collect()
     }
 
     /// `#3`, or from a sender `#3 ann price=120`.
     pub fn body_of(&self, number: i32) -> String {
-        format!("#{number}{}", self.entry(number).and_then(|entry| entry.caption.as_deref()).unwrap_or(""))
+        format!(
+            "#{number}{}",
+            self.entry(number)
+                .and_then(|entry| entry.caption.as_deref())
+                .unwrap_or("")
+        )
     }
 
     fn entry(&self, number: i32) -> Option<&Entry> {
@@ -126,7 +148,10 @@ impl Ledger {
     /// How many times a message was delivered from a queue. The server's flag `redelivered` does not tell: after a
     /// restart, it is set for every message that the server has loaded.
     pub fn deliveries_of(&self, number: i32, queue: &str) -> usize {
-        self.deliveries.get(&(number, Name::of(queue))).copied().unwrap_or(0)
+        self.deliveries
+            .get(&(number, Name::of(queue)))
+            .copied()
+            .unwrap_or(0)
     }
 
     /// The number of the message that a queue holds under the server's `id`.
@@ -144,18 +169,36 @@ impl Ledger {
         cause: FactId,
     ) -> i32 {
         let caption = by.jms.as_ref().map(|sender| {
-            let key = if key.is_empty() { String::new() } else { format!(" {key}") };
-            let property = sender.property_of(index).map(|(name, value)| format!(" {name}={value}"));
+            let key = if key.is_empty() {
+                String::new()
+            } else {
+                format!(" {key}")
+            };
+            let property = sender
+                .property_of(index)
+                .map(|(name, value)| format!(" {name}={value}"));
             Name::of(&(key + property.as_deref().unwrap_or("")))
         });
-        self.messages.push(Entry { publisher: by.client.clone(), at: to.now, key: key.clone(), caption });
+        self.messages.push(Entry {
+            publisher: by.client.clone(),
+            at: to.now,
+            key: key.clone(),
+            caption,
+        });
         let number = self.messages.len() as i32;
         self.count(Counted::Published, number, None, None);
         if by.confirms {
             self.count(Counted::Unconfirmed, number, None, None);
         }
         self.under_way.insert(number);
-        self.note(to, &by.client, Some(cause), number, None, Step::Published { key });
+        self.note(
+            to,
+            &by.client,
+            Some(cause),
+            number,
+            None,
+            Step::Published { key },
+        );
         number
     }
 
@@ -175,9 +218,15 @@ impl Ledger {
     /// Returns true if the message was finished from this queue before.
     pub fn finish(&mut self, to: &mut Recorder, by: &Name, number: i32, queue: &Name) -> bool {
         let is_again = self.has(Counted::Finished, number, Some(queue));
-        let what = if is_again { Counted::FinishedAgain } else { Counted::Finished };
+        let what = if is_again {
+            Counted::FinishedAgain
+        } else {
+            Counted::Finished
+        };
         self.count(what, number, Some(queue), Some(by));
-        let of_key = self.key_of(number).map(|key| (Counted::KeyOvertaken, Some(key.clone())));
+        let of_key = self
+            .key_of(number)
+            .map(|key| (Counted::KeyOvertaken, Some(key.clone())));
         for (what, key) in of_key.into_iter().chain([(Counted::Overtaken, None)]) {
             let newest = self.newest.entry((queue.clone(), key)).or_default();
             *newest = number.max(*newest);
@@ -185,15 +234,37 @@ impl Ledger {
                 self.count(what, number, Some(queue), Some(by));
             }
         }
-        self.finished_at.extend([by, queue].map(|name| (name.clone(), to.now)));
-        self.note(to, by, None, number, Some(queue), Step::Finished { is_again });
+        self.finished_at
+            .extend([by, queue].map(|name| (name.clone(), to.now)));
+        self.note(
+            to,
+            by,
+            None,
+            number,
+            Some(queue),
+            Step::Finished { is_again },
+        );
         is_again
     }
 
     /// `requeue` is `None` if the server hears nothing of it.
-    pub fn reject(&mut self, to: &mut Recorder, by: &Name, number: i32, queue: &Name, requeue: Option<bool>) {
+    pub fn reject(
+        &mut self,
+        to: &mut Recorder,
+        by: &Name,
+        number: i32,
+        queue: &Name,
+        requeue: Option<bool>,
+    ) {
         self.count(Counted::Rejected, number, Some(queue), Some(by));
-        self.note(to, by, None, number, Some(queue), Step::Rejected { requeue });
+        self.note(
+            to,
+            by,
+            None,
+            number,
+            Some(queue),
+            Step::Rejected { requeue },
+        );
     }
 
     /// A worker has given a message up, and nobody keeps it.
@@ -206,7 +277,14 @@ impl Ledger {
     pub fn forward(&mut self, to: &mut Recorder, by: &WorkerSpec, number: i32, target: &Name) {
         self.forwarding.insert((number, by.queue.clone()));
         let cause = self.last.get(&(number, Some(by.queue.clone()))).copied();
-        self.note(to, &by.client, cause, number, None, Step::Forwarded { to: target.clone() });
+        self.note(
+            to,
+            &by.client,
+            cause,
+            number,
+            None,
+            Step::Forwarded { to: target.clone() },
+        );
     }
 
     /// A worker has settled a delivery, or has done the work of one that needs no ack.
@@ -220,15 +298,27 @@ impl Ledger {
         self.ends.insert(worker.clone(), end);
         if auto_ack {
             let theirs = self.holders.extract_if(.., |_, holder| holder == worker);
-            let gone = theirs.map(|((number, queue), _)| (number, Some(queue))).collect();
+            let gone = theirs
+                .map(|((number, queue), _)| (number, Some(queue)))
+                .collect();
             self.lose(to, worker, Some(end), gone);
         }
     }
 
     /// The server has ended before its deliveries without acks reached a worker, but for those that it `has`.
-    pub fn miss(&mut self, to: &mut Recorder, worker: &Name, has: impl Fn(i32) -> bool, end: Option<FactId>) {
-        let missed = self.holders.extract_if(.., |(number, _), holder| holder == worker && !has(*number));
-        let gone = missed.map(|((number, queue), _)| (number, Some(queue))).collect();
+    pub fn miss(
+        &mut self,
+        to: &mut Recorder,
+        worker: &Name,
+        has: impl Fn(i32) -> bool,
+        end: Option<FactId>,
+    ) {
+        let missed = self
+            .holders
+            .extract_if(.., |(number, _), holder| holder == worker && !has(*number));
+        let gone = missed
+            .map(|((number, queue), _)| (number, Some(queue)))
+            .collect();
         self.lose(to, &Name::of(SERVER), end, gone);
     }
 
@@ -247,22 +337,37 @@ impl Ledger {
     }
 
     /// A server has loaded `found`: queue, id, and the number if the body is in memory. `end` is its predecessor's.
-    pub fn reload(&mut self, to: &mut Recorder, found: Vec<(Name, u64, Option<i32>)>, end: Option<FactId>) {
+    pub fn reload(
+        &mut self,
+        to: &mut Recorder,
+        found: Vec<(Name, u64, Option<i32>)>,
+        end: Option<FactId>,
+    ) {
         let before = std::mem::take(&mut self.held);
         for (queue, id, number) in found {
-            let by_id = || self.ids.iter().find(|((_, of), known)| *of == queue && **known == id);
+            let by_id = || {
+                self.ids
+                    .iter()
+                    .find(|((_, of), known)| *of == queue && **known == id)
+            };
             if let Some(number) = number.or_else(|| by_id().map(|((number, _), _)| *number)) {
                 self.hold(number, &queue, id);
             }
         }
         let copies = |held: &BTreeMap<(Name, u64), i32>| {
-            held.iter().map(|((queue, _), number)| (*number, queue.clone())).collect::<BTreeSet<_>>()
+            held.iter()
+                .map(|((queue, _), number)| (*number, queue.clone()))
+                .collect::<BTreeSet<_>>()
         };
         let (before, now) = (copies(&before), copies(&self.held));
         // A dead letter that was not committed is in its first queue again.
         let moved: BTreeSet<i32> = now.difference(&before).map(|(number, _)| *number).collect();
-        let gone = before.difference(&now).filter(|(number, _)| !moved.contains(number));
-        let gone = gone.map(|(number, queue)| (*number, Some(queue.clone()))).collect();
+        let gone = before
+            .difference(&now)
+            .filter(|(number, _)| !moved.contains(number));
+        let gone = gone
+            .map(|(number, queue)| (*number, Some(queue.clone())))
+            .collect();
         self.lose(to, &Name::of(SERVER), end, gone);
     }
 
@@ -270,7 +375,15 @@ impl Ledger {
     pub fn hear(&mut self, to: &mut Recorder, event: &Event, worker: Option<&Name>) -> Option<i32> {
         use Event::*;
         let (queue, message) = match event {
-            Routed { message, text, routing_key, exchanges, queues, cause, .. } => {
+            Routed {
+                message,
+                text,
+                routing_key,
+                exchanges,
+                queues,
+                cause,
+                ..
+            } => {
                 let number = number_in(text)?;
                 let queues: Vec<Name> = queues.iter().map(|queue| Name::of(queue)).collect();
                 let exchange = Name::of(exchanges.first().map_or("", |name| name));
@@ -294,20 +407,31 @@ impl Ledger {
                 *self.deliveries.entry(copy).or_default() += 1;
                 let is_again = *redelivered && self.deliveries_of(number, &queue) > 1;
                 if let Some(key) = self.key_of(number).cloned() {
-                    self.last_receivers.insert((queue.clone(), key), worker?.clone());
+                    self.last_receivers
+                        .insert((queue.clone(), key), worker?.clone());
                 }
-                let step = Step::Delivered { to: worker?.clone(), redelivered: is_again };
+                let step = Step::Delivered {
+                    to: worker?.clone(),
+                    redelivered: is_again,
+                };
                 (step, redelivered.then_some(Counted::Redelivered))
             }
             Requeued { .. } => {
                 // A worker that gives a message back has released it. Otherwise its connection has ended.
-                cause = self.holders.remove(&copy).and_then(|holder| self.ends.get(&holder).copied());
+                cause = self
+                    .holders
+                    .remove(&copy)
+                    .and_then(|holder| self.ends.get(&holder).copied());
                 (Step::Requeued, None)
             }
-            DeadLettered { reason, .. } => {
-                (Step::DeadLettered { reason: *reason }, Some(Counted::DeadLettered))
-            }
-            Dropped { reason, .. } => (Step::Discarded { reason: *reason }, Some(Counted::Discarded)),
+            DeadLettered { reason, .. } => (
+                Step::DeadLettered { reason: *reason },
+                Some(Counted::DeadLettered),
+            ),
+            Dropped { reason, .. } => (
+                Step::Discarded { reason: *reason },
+                Some(Counted::Discarded),
+            ),
             _ => (Step::Acked, None),
         };
         if let Some(what) = counted {
@@ -332,12 +456,22 @@ impl Ledger {
         key: String,
         into: Vec<Name>,
     ) {
-        let destination = Destination { is_topic: &*from == TOPIC_EXCHANGE, name: Name::of(&key) };
+        let destination = Destination {
+            is_topic: &*from == TOPIC_EXCHANGE,
+            name: Name::of(&key),
+        };
         // A dead-letter exchange can take a sender's message along other ways.
-        let is_jms = self.entry(number).is_some_and(|entry| entry.caption.is_some())
+        let is_jms = self
+            .entry(number)
+            .is_some_and(|entry| entry.caption.is_some())
             && (destination.is_topic || (from.is_empty() && !into.is_empty()));
         let destination = is_jms.then(|| destination.to_string());
-        let step = Step::Routed { exchange: from, key, queues: into.clone(), destination };
+        let step = Step::Routed {
+            exchange: from,
+            key,
+            queues: into.clone(),
+            destination,
+        };
         let fact = self.note(to, &Name::of(SERVER), None, number, None, step);
         if into.is_empty() {
             self.count(Counted::Unrouted, number, None, None);
@@ -364,9 +498,12 @@ impl Ledger {
         mut gone: Vec<(i32, Option<Name>)>,
     ) {
         gone.retain(|(number, queue)| {
-            let is_copy =
-                self.forwarding.iter().any(|(own, from)| own == number && Some(from) != queue.as_ref());
-            let is_sent_again = **by == *SERVER && (is_copy || self.has(Counted::Unconfirmed, *number, None));
+            let is_copy = self
+                .forwarding
+                .iter()
+                .any(|(own, from)| own == number && Some(from) != queue.as_ref());
+            let is_sent_again =
+                **by == *SERVER && (is_copy || self.has(Counted::Unconfirmed, *number, None));
             !is_sent_again && !self.has(Counted::Finished, *number, queue.as_ref())
         });
         for (number, queue) in &gone {
@@ -374,13 +511,27 @@ impl Ledger {
         }
         let messages: BTreeSet<i32> = gone.into_iter().map(|(number, _)| number).collect();
         if !messages.is_empty() {
-            let fact =
-                QueueFact { messages: messages.into_iter().collect(), queue: None, step: Step::Vanished };
-            to.add(Node::Client(by.clone()), cause, Vec::new(), What::Queue(fact));
+            let fact = QueueFact {
+                messages: messages.into_iter().collect(),
+                queue: None,
+                step: Step::Vanished,
+            };
+            to.add(
+                Node::Client(by.clone()),
+                cause,
+                Vec::new(),
+                What::Queue(fact),
+            );
         }
     }
 
-    pub fn count(&mut self, what: Counted, number: i32, queue: Option<&Name>, worker: Option<&Name>) {
+    pub fn count(
+        &mut self,
+        what: Counted,
+        number: i32,
+        queue: Option<&Name>,
+        worker: Option<&Name>,
+    ) {
         *self
             .counts
             .entry(what)
@@ -389,13 +540,19 @@ impl Ledger {
             .or_default() += 1;
     }
 
-    fn places(&self, what: Counted, number: i32, queue: Option<&Name>) -> impl Iterator<Item = &Place> {
+    fn places(
+        &self,
+        what: Counted,
+        number: i32,
+        queue: Option<&Name>,
+    ) -> impl Iterator<Item = &Place> {
         let from = self
             .counts
             .get(&what)
             .into_iter()
             .flat_map(move |all| all.range((number, queue.cloned(), None)..));
-        from.map(|(place, _)| place).take_while(move |place| place.0 == number && place.1.as_ref() == queue)
+        from.map(|(place, _)| place)
+            .take_while(move |place| place.0 == number && place.1.as_ref() == queue)
     }
 
     fn has(&self, what: Counted, number: i32, queue: Option<&Name>) -> bool {
@@ -403,7 +560,11 @@ impl Ledger {
     }
 
     fn forget(&mut self, what: Counted, number: i32, queue: Option<&Name>) {
-        for place in self.places(what, number, queue).cloned().collect::<Vec<_>>() {
+        for place in self
+            .places(what, number, queue)
+            .cloned()
+            .collect::<Vec<_>>()
+        {
             self.counts.entry(what).or_default().remove(&place);
         }
     }
@@ -420,8 +581,19 @@ impl Ledger {
     ) -> FactId {
         let key = (number, queue.cloned());
         let cause = cause.or_else(|| self.last.get(&key).copied());
-        let fact = QueueFact { messages: vec![number], queue: queue.cloned(), step };
-        let id = to.add(Node::Client(by.clone()), cause, Vec::new(), What::Queue(fact)).id;
+        let fact = QueueFact {
+            messages: vec![number],
+            queue: queue.cloned(),
+            step,
+        };
+        let id = to
+            .add(
+                Node::Client(by.clone()),
+                cause,
+                Vec::new(),
+                What::Queue(fact),
+            )
+            .id;
         self.last.insert(key, id);
         to.cause = Cause::Fact(id);
         id

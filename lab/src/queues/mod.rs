@@ -82,7 +82,8 @@ impl QueueSide {
         let mut host = Host::new(lab.rng.next_u64());
         (host.latency_min, host.latency_spread) = (duration(latency_ms), duration(latency_ms));
         host.set_tracing(true);
-        let (is_loaded, started, ended, last_seen, clients, receivers, ledger, events) = Default::default();
+        let (is_loaded, started, ended, last_seen, clients, receivers, ledger, events) =
+            Default::default();
         let (state, admin) = (Process::Running, Admin::new());
         let mut side = Self {
             host,
@@ -109,17 +110,26 @@ impl QueueSide {
     }
 
     pub fn service_of(&self, name: &Name) -> Option<&Service> {
-        self.clients.iter().find(|client| client.status.name == *name).map(|client| client.spec.service())
+        self.clients
+            .iter()
+            .find(|client| client.status.name == *name)
+            .map(|client| client.spec.service())
     }
 
     fn queue_names(&self) -> BTreeSet<&Name> {
-        let used = self.destinations.iter().filter(|one| !one.is_topic).map(|queue| &queue.name);
+        let used = self
+            .destinations
+            .iter()
+            .filter(|one| !one.is_topic)
+            .map(|queue| &queue.name);
         used.chain(&self.admin.queues).collect()
     }
 
     /// True if a client or a queue has a name that is `chosen`.
     pub fn has(&self, chosen: impl Fn(&str) -> bool) -> bool {
-        self.client_names().chain(self.queue_names()).any(|name| chosen(name))
+        self.client_names()
+            .chain(self.queue_names())
+            .any(|name| chosen(name))
     }
 
     /// True while a declaration, a message or a confirm is under way.
@@ -137,17 +147,30 @@ impl QueueSide {
 
     /// The time from the first publish to the last message that a `chosen` worker or queue has finished, in ms.
     pub fn drain_ms(&self, chosen: impl Fn(&str) -> bool) -> i32 {
-        let last = self.ledger.finished_at.iter().filter(|(name, _)| chosen(name)).map(|(_, at)| *at).max();
-        last.zip(self.ledger.messages.first()).map_or(0, |(last, first)| last - first.at)
+        let last = self
+            .ledger
+            .finished_at
+            .iter()
+            .filter(|(name, _)| chosen(name))
+            .map(|(_, at)| *at)
+            .max();
+        last.zip(self.ledger.messages.first())
+            .map_or(0, |(last, first)| last - first.at)
     }
 
     /// The names of the publishers, the queues and the workers.
     pub fn subjects(&self) -> [Vec<&Name>; 3] {
-        let (publishers, workers): (Vec<_>, Vec<_>) =
-            self.clients.iter().partition(|client| matches!(client.spec, Spec::Publisher(_)));
+        let (publishers, workers): (Vec<_>, Vec<_>) = self
+            .clients
+            .iter()
+            .partition(|client| matches!(client.spec, Spec::Publisher(_)));
         let [publishers, workers] =
             [publishers, workers].map(|all| all.iter().map(|one| &one.status.name).collect());
-        [publishers, self.queue_names().into_iter().collect(), workers]
+        [
+            publishers,
+            self.queue_names().into_iter().collect(),
+            workers,
+        ]
     }
 
     /// What the page draws.
@@ -162,7 +185,11 @@ impl QueueSide {
         let mut scene = scene::scene(self.seen(scene::MESSAGES_MAX), &self.clients, &self.ledger);
         scene["state"] = state.into();
         scene["jms"] = self.is_jms().into();
-        scene["events"] = self.events.iter().map(|event| Value::clone(event)).collect();
+        scene["events"] = self
+            .events
+            .iter()
+            .map(|event| Value::clone(event))
+            .collect();
         scene
     }
 
@@ -182,7 +209,8 @@ impl QueueSide {
                 self.admin.knows(None, spec.service.retry_queue.as_ref())?;
                 for target in spec.service.targets() {
                     let named = |kind| (target.kind == kind).then_some(&target.name);
-                    self.admin.knows(named(Kind::Exchange), named(Kind::Queue))?;
+                    self.admin
+                        .knows(named(Kind::Exchange), named(Kind::Queue))?;
                 }
                 self.enter(lab, Spec::Worker(spec.clone()))
             }
@@ -192,7 +220,9 @@ impl QueueSide {
             }
             Command::Receiver(spec) => {
                 self.admit(&spec.destination)?;
-                spec.service.targets().try_for_each(|target| self.admit(&target.into()))?;
+                spec.service
+                    .targets()
+                    .try_for_each(|target| self.admit(&target.into()))?;
                 self.enter(lab, Spec::Worker(Rc::new(spec.worker())))
             }
             Command::CrashQueueServer {} => self.change(lab, Process::Crashed),
@@ -218,12 +248,30 @@ impl QueueSide {
         self.listen(lab);
         self.admin.act(lab, &mut self.host);
         let (clients, mut context) = self.context(lab);
-        clients.iter_mut().for_each(|client| client.act(&mut context));
+        clients
+            .iter_mut()
+            .for_each(|client| client.act(&mut context));
     }
 
     fn context<'a>(&'a mut self, lab: &'a mut Observed) -> (&'a mut Vec<Client>, Context<'a>) {
-        let Self { host, ledger, clients, admin, ended, .. } = self;
-        (clients, Context { lab, host, ledger, may_connect: admin.is_idle(), server_end: *ended })
+        let Self {
+            host,
+            ledger,
+            clients,
+            admin,
+            ended,
+            ..
+        } = self;
+        (
+            clients,
+            Context {
+                lab,
+                host,
+                ledger,
+                may_connect: admin.is_idle(),
+                server_end: *ended,
+            },
+        )
     }
 
     fn admit(&mut self, named: &Destination) -> Done {
@@ -241,13 +289,19 @@ impl QueueSide {
     fn enter(&mut self, lab: &mut Observed, spec: Spec) -> Done {
         let (clients, mut context) = self.context(lab);
         let mut client = Client::new(spec);
-        for old in clients.iter_mut().filter(|old| old.spec.service().name == client.status.name) {
+        for old in clients
+            .iter_mut()
+            .filter(|old| old.spec.service().name == client.status.name)
+        {
             old.next = None;
             if old.status.state == Process::Running {
                 old.change(&mut context, Process::Stopping)?;
             }
         }
-        if let Some(old) = clients.iter_mut().find(|old| old.status.name == client.status.name) {
+        if let Some(old) = clients
+            .iter_mut()
+            .find(|old| old.status.name == client.status.name)
+        {
             old.next = Some(client.spec);
             return Ok(());
         }
@@ -258,7 +312,9 @@ impl QueueSide {
 
     fn command_client(&mut self, lab: &mut Observed, id: FactId, command: &Command) -> Done {
         let (clients, mut context) = self.context(lab);
-        let Some(client) = clients.iter_mut().find(|client| Some(&client.status.name) == command.client())
+        let Some(client) = clients
+            .iter_mut()
+            .find(|client| Some(&client.status.name) == command.client())
         else {
             return Ok(());
         };
@@ -293,7 +349,11 @@ impl QueueSide {
             }
             (state, _) => {
                 let state = format!("{state:?}").to_lowercase();
-                return Err(coded!("labServerState", "the queue server is {state}", state));
+                return Err(coded!(
+                    "labServerState",
+                    "the queue server is {state}",
+                    state
+                ));
             }
         }
         Ok(())
@@ -303,7 +363,13 @@ impl QueueSide {
     fn set(&mut self, lab: &mut Observed, state: Process) -> FactId {
         self.state = state;
         lab.recorder.client = Some(Name::of(SERVER));
-        lab.recorder.note(Node::Client(Name::of(SERVER)), Vec::new(), What::Process { state }).id
+        lab.recorder
+            .note(
+                Node::Client(Name::of(SERVER)),
+                Vec::new(),
+                What::Process { state },
+            )
+            .id
     }
 
     fn end(&mut self, lab: &mut Observed) {
@@ -315,8 +381,8 @@ impl QueueSide {
 
     /// True if the picture can be drawn in the terms of JMS, which has no exchanges.
     fn is_jms(&self) -> bool {
-        let has_amqp =
-            !self.admin.exchanges.is_empty() || self.clients.iter().any(|client| !client.spec.is_jms());
+        let has_amqp = !self.admin.exchanges.is_empty()
+            || self.clients.iter().any(|client| !client.spec.is_jms());
         !self.destinations.is_empty() && !has_amqp
     }
 
@@ -345,13 +411,18 @@ impl QueueSide {
         while let Some(mut heard) = self.host.pop() {
             let now = lab.now();
             if let Heard::Event(_, event) = &mut heard {
-                self.subscriptions.rename_in_event(self.host.queues(), event);
+                self.subscriptions
+                    .rename_in_event(self.host.queues(), event);
             }
             match &heard {
                 Heard::Event(_, event) => self.trace(lab, event),
                 Heard::State(_, state) => self.server_is(lab, state),
                 _ if self.admin.connection.take(&mut self.host, now, &heard) => {}
-                _ => drop(self.clients.iter_mut().any(|client| client.take(&mut self.host, now, &heard))),
+                _ => drop(
+                    self.clients
+                        .iter_mut()
+                        .any(|client| client.take(&mut self.host, now, &heard)),
+                ),
             }
         }
         lab.observe();
@@ -364,22 +435,41 @@ impl QueueSide {
             State::Running | State::Blocked(_) if self.is_loaded => {}
             State::Running | State::Blocked(_) => {
                 (self.is_loaded, self.last_seen) = (true, None);
-                let fact = QueueFact { messages: Vec::new(), queue: None, step: Step::Loaded };
-                lab.recorder.add(node, Some(self.started), Vec::new(), What::Queue(fact));
+                let fact = QueueFact {
+                    messages: Vec::new(),
+                    queue: None,
+                    step: Step::Loaded,
+                };
+                lab.recorder
+                    .add(node, Some(self.started), Vec::new(), What::Queue(fact));
                 let seen = self.seen(MESSAGES_ALL);
                 let found = scene::each(&seen["queues"]).flat_map(|queue| {
                     scene::each(&queue["messages"]).filter_map(|message| {
                         let number = message["text"].as_str().and_then(number_in);
-                        Some((Name::of(queue["name"].as_str()?), message["id"].as_u64()?, number))
+                        Some((
+                            Name::of(queue["name"].as_str()?),
+                            message["id"].as_u64()?,
+                            number,
+                        ))
                     })
                 });
-                self.ledger.reload(&mut lab.recorder, found.collect(), self.ended);
+                self.ledger
+                    .reload(&mut lab.recorder, found.collect(), self.ended);
             }
             State::Failed(_) | State::Fenced | State::Stopped => {
-                let error =
-                    if let State::Failed(reason) = state { reason } else { "it has lost its journal" };
+                let error = if let State::Failed(reason) = state {
+                    reason
+                } else {
+                    "it has lost its journal"
+                };
                 lab.ledger.count("failures", SERVER);
-                let failed = lab.recorder.note(node, Vec::new(), What::Failed { error: error.to_owned() });
+                let failed = lab.recorder.note(
+                    node,
+                    Vec::new(),
+                    What::Failed {
+                        error: error.to_owned(),
+                    },
+                );
                 lab.recorder.cause = Cause::Fact(failed.id);
                 self.end(lab);
             }
@@ -389,24 +479,41 @@ impl QueueSide {
     fn trace(&mut self, lab: &mut Observed, event: &Event) {
         let worker = match event {
             Event::Delivered { connection, .. } => self.receiver(*connection),
-            Event::Routed { connection: Some(connection), cause: None, .. } => {
-                self.receivers.get(connection).cloned()
-            }
+            Event::Routed {
+                connection: Some(connection),
+                cause: None,
+                ..
+            } => self.receivers.get(connection).cloned(),
             _ => None,
         };
-        let Some(number) = self.ledger.hear(&mut lab.recorder, event, worker.as_ref()) else { return };
+        let Some(number) = self.ledger.hear(&mut lab.recorder, event, worker.as_ref()) else {
+            return;
+        };
         let name = worker.as_ref().or(self.ledger.publisher_of(number));
         let position = self.client_names().position(|other| Some(other) == name);
         // The server has not yet noticed that this worker has ended.
-        if let Some(Client { spec: Spec::Worker(spec), status, .. }) = position.map(|at| &self.clients[at])
+        if let Some(Client {
+            spec: Spec::Worker(spec),
+            status,
+            ..
+        }) = position.map(|at| &self.clients[at])
             && matches!(status.state, Process::Crashed | Process::Stopped)
         {
-            self.ledger.end_worker(&mut lab.recorder, &spec.client, spec.auto_ack, status.changed);
+            self.ledger.end_worker(
+                &mut lab.recorder,
+                &spec.client,
+                spec.auto_ack,
+                status.changed,
+            );
         }
         let mut json = json!(event);
         json["at"] = lab.now().into();
-        if let Event::Delivered { queue, redelivered, .. } = event {
-            json["redelivered"] = (*redelivered && self.ledger.deliveries_of(number, queue) > 1).into();
+        if let Event::Delivered {
+            queue, redelivered, ..
+        } = event
+        {
+            json["redelivered"] =
+                (*redelivered && self.ledger.deliveries_of(number, queue) > 1).into();
         }
         for field in ["connection", "consumer"] {
             if !json[field].is_null() {
@@ -414,14 +521,17 @@ impl QueueSide {
             }
         }
         self.events.push_back(Rc::new(json));
-        self.events.drain(..self.events.len().saturating_sub(EVENTS_MAX));
+        self.events
+            .drain(..self.events.len().saturating_sub(EVENTS_MAX));
     }
 
     fn receiver(&mut self, connection: ConnectionId) -> Option<Name> {
         if !self.receivers.contains_key(&connection) {
             let seen = self.seen(0);
-            let known = scene::each(&seen["connections"]).find(|known| known["id"] == connection.0)?;
-            self.receivers.insert(connection, Name::of(known["label"].as_str()?));
+            let known =
+                scene::each(&seen["connections"]).find(|known| known["id"] == connection.0)?;
+            self.receivers
+                .insert(connection, Name::of(known["label"].as_str()?));
         }
         self.receivers.get(&connection).cloned()
     }

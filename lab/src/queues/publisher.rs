@@ -44,7 +44,14 @@ pub struct Outgoing {
 impl Publisher {
     pub fn new(spec: Rc<PublisherSpec>) -> Self {
         let (is_open, last_at, drafts, unconfirmed, last_tag) = Default::default();
-        Self { spec, is_open, last_at, drafts, unconfirmed, last_tag }
+        Self {
+            spec,
+            is_open,
+            last_at,
+            drafts,
+            unconfirmed,
+            last_tag,
+        }
     }
 
     pub fn is_idle(&self) -> bool {
@@ -78,10 +85,17 @@ impl Publisher {
             }
             Said::Received(received) => {
                 // No queue of the Lab refuses a message, so there are no nacks.
-                let Method::BasicAck { delivery_tag, multiple } = received.method else { return };
+                let Method::BasicAck {
+                    delivery_tag,
+                    multiple,
+                } = received.method
+                else {
+                    return;
+                };
                 let first = if multiple { 0 } else { delivery_tag };
-                for (_, Outgoing { number, .. }) in
-                    self.unconfirmed.extract_if(first..=delivery_tag, |_, _| true)
+                for (_, Outgoing { number, .. }) in self
+                    .unconfirmed
+                    .extract_if(first..=delivery_tag, |_, _| true)
                 {
                     ledger.confirm(to, &self.spec.client, number);
                 }
@@ -103,8 +117,17 @@ impl Publisher {
         }
     }
 
-    pub fn act(&mut self, to: &mut Recorder, ledger: &mut Ledger, via: &mut Connection, status: &mut Status) {
-        if self.is_open && status.has_more() && self.last_at.is_none_or(|at| at + status.pace_ms <= to.now) {
+    pub fn act(
+        &mut self,
+        to: &mut Recorder,
+        ledger: &mut Ledger,
+        via: &mut Connection,
+        status: &mut Status,
+    ) {
+        if self.is_open
+            && status.has_more()
+            && self.last_at.is_none_or(|at| at + status.pace_ms <= to.now)
+        {
             self.last_at = Some(to.now);
             self.send(None, Content::Plain, status.changed);
         }
@@ -112,12 +135,22 @@ impl Publisher {
             && let Some((key, content, cause)) = self.drafts.pop_front()
         {
             let (keys, index) = (&self.spec.keys, status.done as usize);
-            let key =
-                key.or_else(|| keys.get(index % keys.len().max(1)).cloned()).unwrap_or_else(|| Name::of(""));
+            let key = key
+                .or_else(|| keys.get(index % keys.len().max(1)).cloned())
+                .unwrap_or_else(|| Name::of(""));
             let number = ledger.publish(to, &self.spec, index, key.clone(), cause);
             let (body, is_poison) = (ledger.body_of(number), content == Content::Poison);
             status.done += 1;
-            self.publish(via, Outgoing { number, index, key, body, is_poison });
+            self.publish(
+                via,
+                Outgoing {
+                    number,
+                    index,
+                    key,
+                    body,
+                    is_poison,
+                },
+            );
         }
         if status.state == Process::Stopping && self.is_idle() {
             status.state = Process::Stopped;
@@ -125,13 +158,22 @@ impl Publisher {
     }
 
     fn publish(&mut self, via: &mut Connection, outgoing: Outgoing) {
-        let PublisherSpec { exchange, confirms, persistent, jms, .. } = &*self.spec;
+        let PublisherSpec {
+            exchange,
+            confirms,
+            persistent,
+            jms,
+            ..
+        } = &*self.spec;
         self.last_tag += 1;
         if let Some(sender) = jms {
             via.write(|client| client.send(sender, &outgoing, confirms.then_some(self.last_tag)));
         } else {
-            let mut message =
-                methods::message(exchange.as_deref().unwrap_or(""), &outgoing.key, outgoing.body.clone());
+            let mut message = methods::message(
+                exchange.as_deref().unwrap_or(""),
+                &outgoing.key,
+                outgoing.body.clone(),
+            );
             message.properties.delivery_mode = Some(if *persistent { 2 } else { 1 });
             message.properties.kind = outgoing.is_poison.then(|| POISON.into());
             via.publish(&message);

@@ -30,7 +30,12 @@ pub fn scene(seen: Value, clients: &[Client], ledger: &Ledger) -> Value {
         json["label"] = json!(status.name);
         json["state"] = json!(status.state);
         json["paceMs"] = status.pace_ms.into();
-        if let Spec::Publisher(_) = client.spec { &mut producers } else { &mut consumers }.push(json);
+        if let Spec::Publisher(_) = client.spec {
+            &mut producers
+        } else {
+            &mut consumers
+        }
+        .push(json);
     }
     let last = |what| {
         let mut numbers = ledger.counted(what, |_| true);
@@ -57,7 +62,10 @@ fn add_jms(json: &mut Value, client: &Client, seen: &Value, ledger: &Ledger) {
         }
         Spec::Worker(spec) => {
             let Some(receiver) = &spec.jms else { return };
-            let Destination { is_topic, name: topic } = &receiver.destination;
+            let Destination {
+                is_topic,
+                name: topic,
+            } = &receiver.destination;
             json["destination"] = receiver.destination.to_string().into();
             // A subscription has its selector itself, and with its one consumer, groups mean nothing.
             if *is_topic {
@@ -66,7 +74,10 @@ fn add_jms(json: &mut Value, client: &Client, seen: &Value, ledger: &Ledger) {
             }
             json["selector"] = json!(receiver.selector.as_deref());
             let known = each(&seen["consumers"]).find(|consumer| consumer["tag"] == **name);
-            json["groups"] = known.and_then(|consumer| consumer["groups"].as_u64()).unwrap_or(0).into();
+            json["groups"] = known
+                .and_then(|consumer| consumer["groups"].as_u64())
+                .unwrap_or(0)
+                .into();
             json["groupNames"] = json!(ledger.keys_last_delivered_to(name));
         }
     }
@@ -81,7 +92,9 @@ pub fn each(list: &Value) -> impl Iterator<Item = &Value> {
 fn queue(known: &Value, ledger: &Ledger) -> Value {
     let (name, mut json) = (known["name"].as_str().unwrap_or(""), known.clone());
     for message in json["messages"].as_array_mut().into_iter().flatten() {
-        let number = message["id"].as_u64().and_then(|id| ledger.number_of(name, id));
+        let number = message["id"]
+            .as_u64()
+            .and_then(|id| ledger.number_of(name, id));
         if number.is_some_and(|number| ledger.deliveries_of(number, name) == 0) {
             message["redelivered"] = false.into();
         }
@@ -96,16 +109,25 @@ fn is_active(name: &str, seen: &Value) -> bool {
     let consumer = connection.and_then(|connection| {
         each(&seen["consumers"]).find(|known| known["connection"] == connection["id"])
     });
-    consumer.and_then(|consumer| consumer["active"].as_bool()).unwrap_or(true)
+    consumer
+        .and_then(|consumer| consumer["active"].as_bool())
+        .unwrap_or(true)
 }
 
 /// A worker's messages are those that it really has: with automatic acks the server knows nothing of them.
 fn consumer(id: usize, client: &Client, spec: &WorkerSpec, seen: &Value, ledger: &Ledger) -> Value {
     let message = |number, redelivered: bool| json!({ "id": ledger.id_of(number, &spec.queue), "number": number, "text": ledger.body_of(number), "routing_key": ledger.key_of(number).filter(|_| spec.jms.is_none()), "redelivered": redelivered });
     let held = client.tasks().take(MESSAGES_MAX.into()).map(|task| {
-        message(task.number, task.redelivered && ledger.deliveries_of(task.number, &spec.queue) > 1)
+        message(
+            task.number,
+            task.redelivered && ledger.deliveries_of(task.number, &spec.queue) > 1,
+        )
     });
-    let done = client.status.finished.iter().map(|(number, is_again)| message(*number, *is_again));
+    let done = client
+        .status
+        .finished
+        .iter()
+        .map(|(number, is_again)| message(*number, *is_again));
     json!({
         "id": id, "tag": spec.client, "queue": spec.queue, "prefetch": spec.prefetch.0, "no_ack": spec.auto_ack,
         "active": is_active(&spec.client, seen), "outputs": spec.service.outputs,

@@ -132,11 +132,15 @@ impl TryFrom<String> for Pattern {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        let is_plain = text.chars().all(|letter| letter.is_alphanumeric() || "._-*#".contains(letter));
+        let is_plain = text
+            .chars()
+            .all(|letter| letter.is_alphanumeric() || "._-*#".contains(letter));
         if is_plain && text.chars().count() <= PATTERN_MAX {
             return Ok(Self(text));
         }
-        Err(format!("must have at most {PATTERN_MAX} letters, digits, dots, hyphens, underscores, * and #"))
+        Err(format!(
+            "must have at most {PATTERN_MAX} letters, digits, dots, hyphens, underscores, * and #"
+        ))
     }
 }
 

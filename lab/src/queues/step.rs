@@ -15,7 +15,11 @@ pub struct QueueFact {
 }
 
 #[derive(Debug, Serialize)]
-#[serde(tag = "step", rename_all = "camelCase", rename_all_fields = "camelCase")]
+#[serde(
+    tag = "step",
+    rename_all = "camelCase",
+    rename_all_fields = "camelCase"
+)]
 pub enum Step {
     // Of a publisher.
     Published {
@@ -70,6 +74,9 @@ impl QueueFact {
     /// True for the server's decisions, and for what went wrong.
     pub fn is_notable(&self) -> bool {
         use Step::*;
-        !matches!(self.step, Published { .. } | Confirmed | Acked | Finished { is_again: false })
+        !matches!(
+            self.step,
+            Published { .. } | Confirmed | Acked | Finished { is_again: false }
+        )
     }
 }

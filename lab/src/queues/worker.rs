@@ -62,7 +62,15 @@ enum Tag {
 impl Worker {
     pub fn new(spec: Rc<WorkerSpec>) -> Self {
         let (tasks, since, failed_at, copies, may_send, verdict) = Default::default();
-        Self { spec, tasks, since, failed_at, copies, may_send, verdict }
+        Self {
+            spec,
+            tasks,
+            since,
+            failed_at,
+            copies,
+            may_send,
+            verdict,
+        }
     }
 
     /// `server_end` is the fact of the server's last end.
@@ -85,7 +93,11 @@ impl Worker {
                         via.send(&methods::confirm_select());
                     }
                     via.send(&methods::qos(self.spec.prefetch.0 as u16));
-                    via.send(&methods::consume(&self.spec.queue, self.spec.auto_ack, Table::default()));
+                    via.send(&methods::consume(
+                        &self.spec.queue,
+                        self.spec.auto_ack,
+                        Table::default(),
+                    ));
                 }
             },
             Said::Frame(frame) if frame.command == "RECEIPT" => self.confirmed(),
@@ -118,14 +130,20 @@ impl Worker {
         }
         self.settle(to, ledger, via, status);
         // With automatic acks, nobody else would get what it has.
-        let is_free = if self.spec.auto_ack { self.tasks.is_empty() } else { self.since.is_none() };
+        let is_free = if self.spec.auto_ack {
+            self.tasks.is_empty()
+        } else {
+            self.since.is_none()
+        };
         if status.state == Process::Stopping && is_free {
             status.state = Process::Stopped;
         }
     }
 
     fn work(&mut self, to: &mut Recorder, ledger: &mut Ledger, status: &mut Status, rng: &mut Rng) {
-        let Some(task @ Task { number, .. }) = self.tasks.front().cloned() else { return };
+        let Some(task @ Task { number, .. }) = self.tasks.front().cloned() else {
+            return;
+        };
         let spec = self.spec.clone();
         let worked_ms = to.now - *self.since.get_or_insert(to.now);
         if self.is_fatal(number, status)
@@ -138,7 +156,12 @@ impl Worker {
         if worked_ms < status.pace_ms {
             return;
         }
-        let WorkerSpec { client, queue, service, .. } = &*spec;
+        let WorkerSpec {
+            client,
+            queue,
+            service,
+            ..
+        } = &*spec;
         let has_failed = self.fails(&task, to.now) || service.fails(rng);
         if has_failed && task.retries < service.retries.0 {
             ledger.reject(to, client, number, queue, None);
@@ -146,7 +169,8 @@ impl Worker {
         }
         let is_acked = !has_failed || service.gives_up();
         if has_failed {
-            let requeue = (!is_acked && !spec.auto_ack).then_some(spec.on_failure == OnFailure::Requeue);
+            let requeue =
+                (!is_acked && !spec.auto_ack).then_some(spec.on_failure == OnFailure::Requeue);
             ledger.reject(to, client, number, queue, requeue);
             if service.dead_letters.is_some() {
                 ledger.count(Counted::DeadLettered, number, Some(queue), Some(client));
@@ -157,16 +181,27 @@ impl Worker {
             status.count_finished(number, ledger.finish(to, client, number, queue));
         }
         let (targets, route) = service.onward(&task.route, has_failed);
-        let copy = Task { route, retries: 0, ..task };
-        self.copies.extend(targets.iter().map(|target| (target.clone(), copy.clone())));
+        let copy = Task {
+            route,
+            retries: 0,
+            ..task
+        };
+        self.copies
+            .extend(targets.iter().map(|target| (target.clone(), copy.clone())));
         self.verdict = Some(is_acked);
     }
 
     fn retry(&mut self, now: i32) {
         self.tasks[0].retries += 1;
         if let Some(name) = self.spec.service.retry_queue.clone() {
-            self.copies
-                .push_back((Target { kind: Kind::Queue, name, key: Name::default() }, self.tasks[0].clone()));
+            self.copies.push_back((
+                Target {
+                    kind: Kind::Queue,
+                    name,
+                    key: Name::default(),
+                },
+                self.tasks[0].clone(),
+            ));
             self.verdict = Some(true);
         } else {
             self.since = Some(now + self.spec.service.retry_ms.0);
@@ -174,7 +209,13 @@ impl Worker {
     }
 
     /// Sends the next copy, or else the verdict.
-    fn settle(&mut self, to: &mut Recorder, ledger: &mut Ledger, via: &mut Connection, status: &mut Status) {
+    fn settle(
+        &mut self,
+        to: &mut Recorder,
+        ledger: &mut Ledger,
+        via: &mut Connection,
+        status: &mut Status,
+    ) {
         let spec = &self.spec;
         if let Some((target, copy)) = self.copies.front() {
             if std::mem::take(&mut self.may_send) {
@@ -186,8 +227,12 @@ impl Worker {
             }
             return;
         }
-        let Some(is_acked) = self.verdict.take() else { return };
-        let Some(Task { number, tag, .. }) = self.tasks.pop_front() else { return };
+        let Some(is_acked) = self.verdict.take() else {
+            return;
+        };
+        let Some(Task { number, tag, .. }) = self.tasks.pop_front() else {
+            return;
+        };
         self.since = None;
         let is_fatal = self.is_fatal(number, status);
         if is_fatal {
@@ -199,7 +244,9 @@ impl Worker {
         if !spec.auto_ack && !is_fatal {
             match tag {
                 Tag::Amqp(tag) if is_acked => via.send(&methods::ack(tag)),
-                Tag::Amqp(tag) => via.send(&methods::nack(tag, spec.on_failure == OnFailure::Requeue)),
+                Tag::Amqp(tag) => {
+                    via.send(&methods::nack(tag, spec.on_failure == OnFailure::Requeue))
+                }
                 Tag::Stomp(id) => via.write(|client| client.settle(&id, is_acked)),
             }
         }
@@ -215,7 +262,12 @@ impl Worker {
     }
 
     fn fails(&mut self, task: &Task, now: i32) -> bool {
-        if !self.spec.fails_on.iter().any(|number| number.0 == task.number) {
+        if !self
+            .spec
+            .fails_on
+            .iter()
+            .any(|number| number.0 == task.number)
+        {
             return task.is_poison;
         }
         let first = *self.failed_at.entry(task.number).or_insert(now);
@@ -225,17 +277,36 @@ impl Worker {
 
 /// A copy for a retry expires after `retry_ms`.
 fn message_of(Target { kind, name, key }: &Target, copy: &Task, retry_ms: i32) -> Message {
-    let (exchange, key) = if *kind == Kind::Exchange { (&**name, key) } else { ("", name) };
+    let (exchange, key) = if *kind == Kind::Exchange {
+        (&**name, key)
+    } else {
+        ("", name)
+    };
     let mut message = methods::message(exchange, key, copy.body.clone());
-    let headers = [(ROUTE, Value::text(&*copy.route)), (RETRIES, Value::I32(copy.retries))];
+    let headers = [
+        (ROUTE, Value::text(&*copy.route)),
+        (RETRIES, Value::I32(copy.retries)),
+    ];
     message.properties.headers = Some(headers.into_iter().collect());
     message.properties.kind = copy.is_poison.then(|| POISON.into());
     message.properties.expiration = (copy.retries > 0).then(|| retry_ms.to_string().into());
     message
 }
 
-fn task_of(Received { method, message, .. }: &Received) -> Option<Task> {
-    let (Method::BasicDeliver { delivery_tag, redelivered, .. }, Some(message)) = (method, message) else {
+fn task_of(
+    Received {
+        method, message, ..
+    }: &Received,
+) -> Option<Task> {
+    let (
+        Method::BasicDeliver {
+            delivery_tag,
+            redelivered,
+            ..
+        },
+        Some(message),
+    ) = (method, message)
+    else {
         return None;
     };
     let header = |name: &str| message.properties.headers.as_ref()?.get(name);
@@ -247,7 +318,11 @@ fn task_of(Received { method, message, .. }: &Received) -> Option<Task> {
         route: Name::of(header(ROUTE).and_then(Value::as_str).unwrap_or("")),
         group: None,
         retries: header(RETRIES).and_then(Value::as_integer).unwrap_or(0) as i32,
-        is_poison: message.properties.kind.as_ref().is_some_and(|kind| kind == POISON),
+        is_poison: message
+            .properties
+            .kind
+            .as_ref()
+            .is_some_and(|kind| kind == POISON),
     })
 }
 

@@ -35,7 +35,11 @@ fn a_time_with_jms_looks_the_same_however_the_clock_got_there() {
     let mut jumping = played(&script, 9000);
     for time in [2501, 0, 4003, 2999, 517] {
         jumping.seek(time);
-        assert_eq!(sight(&mut jumping), sight(&mut played(&script, time)), "at {time}");
+        assert_eq!(
+            sight(&mut jumping),
+            sight(&mut played(&script, time)),
+            "at {time}"
+        );
     }
 }
 
@@ -45,11 +49,26 @@ fn with_receipts_a_queue_and_a_durable_subscription_lose_nothing() {
     for at in (2500..2535).step_by(5) {
         let mut run = played(&with_jms(faults(at)), at);
         assert_eq!(ask(&mut run, "settle", json!({})), true);
-        let names =
-            ["confirmed", "finished:Consumer.a.VirtualTopic.t", "finished:eve", "vanished:eve", "ready"];
-        assert_eq!(names.map(|name| count(&mut run, name)), [40, 40, 20, 0, 0], "killed at {at}");
-        assert!(count(&mut run, "vanished:max") > 0, "a plain subscription ends with the server");
-        assert_eq!(["violations", "failures"].map(|name| count(&mut run, name)), [0, 0]);
+        let names = [
+            "confirmed",
+            "finished:Consumer.a.VirtualTopic.t",
+            "finished:eve",
+            "vanished:eve",
+            "ready",
+        ];
+        assert_eq!(
+            names.map(|name| count(&mut run, name)),
+            [40, 40, 20, 0, 0],
+            "killed at {at}"
+        );
+        assert!(
+            count(&mut run, "vanished:max") > 0,
+            "a plain subscription ends with the server"
+        );
+        assert_eq!(
+            ["violations", "failures"].map(|name| count(&mut run, name)),
+            [0, 0]
+        );
     }
 }
 
@@ -65,20 +84,31 @@ fn a_plain_subscription_keeps_its_name_and_drops_what_it_has_when_its_receiver_e
         let mut run = played(&script, 2450);
         assert_eq!(ask(&mut run, "settle", json!({})), true);
         let [queued, finished, discarded, failures] =
-            ["queued:max", "finished:max", "discarded:max", "failures"].map(|name| count(&mut run, name));
-        assert!(discarded > 0 && finished > 20, "seed {seed}: {discarded}, {finished}");
+            ["queued:max", "finished:max", "discarded:max", "failures"]
+                .map(|name| count(&mut run, name));
+        assert!(
+            discarded > 0 && finished > 20,
+            "seed {seed}: {discarded}, {finished}"
+        );
         assert_eq!((finished + discarded, failures), (queued, 0), "seed {seed}");
     }
 }
 
 #[test]
 fn a_group_goes_to_another_receiver_when_its_owner_stops() {
-    let mut run = played(&with_jms(json!([{ "at": 3000, "do": "stopClient", "client": "bob" }])), 2900);
-    let owned = |run: &mut Run| [0, 1].map(|at| scene(run)["consumers"][at]["groups"].as_u64().unwrap());
+    let mut run = played(
+        &with_jms(json!([{ "at": 3000, "do": "stopClient", "client": "bob" }])),
+        2900,
+    );
+    let owned =
+        |run: &mut Run| [0, 1].map(|at| scene(run)["consumers"][at]["groups"].as_u64().unwrap());
     assert!(matches!(owned(&mut run), [1, 2] | [2, 1]));
     assert_eq!(ask(&mut run, "settle", json!({})), true);
     assert_eq!(owned(&mut run), [3, 0]);
-    assert_eq!(scene(&mut run)["consumers"][0]["groupNames"], json!(["a", "b", "c"]));
+    assert_eq!(
+        scene(&mut run)["consumers"][0]["groupNames"],
+        json!(["a", "b", "c"])
+    );
     assert_eq!(count(&mut run, "keyOvertaken"), 0);
 }
 
@@ -92,7 +122,11 @@ fn a_nack_sends_only_a_persistent_message_to_the_dead_letter_queue() {
             { "at": 2000, "do": "send", "client": "shop", "kind": "poison" },
         ]});
         let mut run = played(&script, 3000);
-        let dead = if persistent { "queued:ActiveMQ.DLQ" } else { "discarded:q" };
+        let dead = if persistent {
+            "queued:ActiveMQ.DLQ"
+        } else {
+            "discarded:q"
+        };
         assert_eq!(numbers(&mut run, dead), json!([[2, 2], [4, 4]]));
         assert_eq!(count(&mut run, "finished:bob"), i64::from(persistent));
     }
@@ -108,7 +142,10 @@ fn clients_of_amqp_and_of_stomp_share_a_queue() {
         { "at": 3000, "do": "publisher", "client": "kiosk", "keys": ["q"], "count": 2 },
     ]});
     let mut run = played(&script, 5000);
-    assert_eq!(["finished:ann", "finished:bob"].map(|name| count(&mut run, name)), [2, 2]);
+    assert_eq!(
+        ["finished:ann", "finished:bob"].map(|name| count(&mut run, name)),
+        [2, 2]
+    );
     assert_eq!(scene(&mut run)["jms"], false);
 }
 
@@ -118,12 +155,22 @@ fn the_scene_has_a_durable_subscription_while_its_receiver_is_away() {
     run.seek(7000);
     let away = scene(&mut run);
     let (queue, mailer) = (&away["queues"][0], &away["consumers"][0]);
-    assert_eq!([&queue["name"], &mailer["queue"]], ["subscription://mailer"; 2]);
     assert_eq!(
-        [&queue["messages"][0]["text"], &mailer["state"], &mailer["topic"]],
+        [&queue["name"], &mailer["queue"]],
+        ["subscription://mailer"; 2]
+    );
+    assert_eq!(
+        [
+            &queue["messages"][0]["text"],
+            &mailer["state"],
+            &mailer["topic"]
+        ],
         ["#3", "stopped", "tickets"]
     );
-    assert_eq!(causes_of(&mut lesson_at_end("durable-subscriber", 0), "delivered"), "routed published send");
+    assert_eq!(
+        causes_of(&mut lesson_at_end("durable-subscriber", 0), "delivered"),
+        "routed published send"
+    );
 }
 
 #[test]
@@ -133,12 +180,20 @@ fn the_comparison_finds_the_same_with_each_seed() {
         json["seed"] = seed.into();
         let outcomes = Lesson::read(&json.to_string()).unwrap().play().unwrap();
         let found = Vec::from_iter(outcomes.iter().map(|outcome| outcome.findings.concat()));
-        assert_eq!(found, [[0, 0, 0, 0], [2, 1, 1, 1], [1, 1, 1, 1]], "seed {seed}");
+        assert_eq!(
+            found,
+            [[0, 0, 0, 0], [2, 1, 1, 1], [1, 1, 1, 1]],
+            "seed {seed}"
+        );
         assert_eq!(outcomes[0].figures["processedAgain"].numbers, [[3, 3]]);
         assert_eq!(outcomes[1].figures["finishedAgain"].numbers, [[2, 2]]);
         assert_eq!(outcomes[2].figures["finishedAgain"].numbers, [[3, 3]]);
         for outcome in &outcomes[1..] {
-            assert_eq!(outcome.figures["finished:mailer"].numbers, [[1, 1], [3, 4]], "Ann's tickets");
+            assert_eq!(
+                outcome.figures["finished:mailer"].numbers,
+                [[1, 1], [3, 4]],
+                "Ann's tickets"
+            );
         }
         let versions = Vec::from_iter(outcomes.iter().map(|outcome| &outcome.script["version"]));
         assert_eq!(versions, [1, 4, 3]);
@@ -161,16 +216,36 @@ fn a_file_with_jms_needs_its_version_and_a_wrong_comparison_says_where() {
             json!(3),
             "steps[0].commands[0].do: is about JMS, so the lesson's `version` must be 4",
         ),
-        ("retry", "/figures/0", json!("keyOvertaken"), "figures[0]: is about JMS"),
-        ("which-one", "/version", json!(3), "version: must be 4 in a lesson with a `comparison`"),
-        ("which-one", "/version", json!(4), "version: must be 5 in a lesson with `advice` or `settings`"),
+        (
+            "retry",
+            "/figures/0",
+            json!("keyOvertaken"),
+            "figures[0]: is about JMS",
+        ),
+        (
+            "which-one",
+            "/version",
+            json!(3),
+            "version: must be 4 in a lesson with a `comparison`",
+        ),
+        (
+            "which-one",
+            "/version",
+            json!(4),
+            "version: must be 5 in a lesson with `advice` or `settings`",
+        ),
         (
             "which-one",
             "/comparison/1/settings",
             json!([]),
             "comparison[1].settings: needs one text for each run",
         ),
-        ("which-one", "/comparison/1/findings", json!([]), "comparison[1].findings: must be 1 to 6 objects"),
+        (
+            "which-one",
+            "/comparison/1/findings",
+            json!([]),
+            "comparison[1].findings: must be 1 to 6 objects",
+        ),
         (
             "which-one",
             &format!("{finding}/check"),
@@ -192,8 +267,9 @@ fn a_file_with_jms_needs_its_version_and_a_wrong_comparison_says_where() {
     ] {
         let mut wrong = with_checks(id);
         *wrong.pointer_mut(pointer).unwrap() = value;
-        let error =
-            Lesson::read(&wrong.to_string()).and_then(|lesson| lesson.confirm(&lesson.play()?)).unwrap_err();
+        let error = Lesson::read(&wrong.to_string())
+            .and_then(|lesson| lesson.confirm(&lesson.play()?))
+            .unwrap_err();
         assert!(error.to_string().starts_with(said), "{error}");
     }
 }
@@ -211,33 +287,90 @@ fn a_wrong_sender_or_receiver_says_why_and_changes_nothing() {
     }
     let before = (sight(&mut run), ask(&mut run, "script", json!({})));
     for (kind, fields, said) in [
-        ("sender", json!({ "destination": "/topic/q0" }), "a run has at most 8 destinations"),
-        ("sender", json!({ "destination": "q0" }), "destination: must be /queue/NAME or /topic/NAME"),
-        ("sender", json!({ "destination": "/queue/a,b" }), "destination: its name must begin with a letter"),
-        ("sender", json!({ "client": "ann" }), "the name ann is taken"),
-        ("sender", json!({ "values": [1] }), "values: need a `property`"),
-        ("sender", json!({ "property": "price" }), "property: needs `values`"),
+        (
+            "sender",
+            json!({ "destination": "/topic/q0" }),
+            "a run has at most 8 destinations",
+        ),
+        (
+            "sender",
+            json!({ "destination": "q0" }),
+            "destination: must be /queue/NAME or /topic/NAME",
+        ),
+        (
+            "sender",
+            json!({ "destination": "/queue/a,b" }),
+            "destination: its name must begin with a letter",
+        ),
+        (
+            "sender",
+            json!({ "client": "ann" }),
+            "the name ann is taken",
+        ),
+        (
+            "sender",
+            json!({ "values": [1] }),
+            "values: need a `property`",
+        ),
+        (
+            "sender",
+            json!({ "property": "price" }),
+            "property: needs `values`",
+        ),
         (
             "sender",
             json!({ "property": "price", "values": [1.5] }),
             "values[0]: must be a whole number or a name",
         ),
-        ("sender", json!({ "property": "a-b", "values": [1] }), "property: must have no dot or hyphen"),
+        (
+            "sender",
+            json!({ "property": "a-b", "values": [1] }),
+            "property: must have no dot or hyphen",
+        ),
         (
             "sender",
             json!({ "property": "expires", "values": [1] }),
             "property: expires has a meaning of its own",
         ),
-        ("receiver", json!({ "durable": true }), "durable: is only for a topic"),
-        ("receiver", json!({ "prefetch": 0 }), "prefetch: must be a whole number from 1"),
-        ("receiver", json!({ "selector": "price == 1" }), "selector: is not a selector: "),
-        ("receiver", json!({ "selector": " " }), "selector: must be a condition"),
-        ("receiver", json!({ "selector": "a".repeat(201) }), "selector: must have at most 200"),
+        (
+            "receiver",
+            json!({ "durable": true }),
+            "durable: is only for a topic",
+        ),
+        (
+            "receiver",
+            json!({ "prefetch": 0 }),
+            "prefetch: must be a whole number from 1",
+        ),
+        (
+            "receiver",
+            json!({ "selector": "price == 1" }),
+            "selector: is not a selector: ",
+        ),
+        (
+            "receiver",
+            json!({ "selector": " " }),
+            "selector: must be a condition",
+        ),
+        (
+            "receiver",
+            json!({ "selector": "a".repeat(201) }),
+            "selector: must have at most 200",
+        ),
     ] {
         let mut command = json!({ "do": kind, "client": "new", "destination": "/queue/q0" });
-        command.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
-        let error = run.call(&json!({ "add": { "command": command } })).unwrap_err().to_string();
+        command
+            .as_object_mut()
+            .unwrap()
+            .extend(fields.as_object().unwrap().clone());
+        let error = run
+            .call(&json!({ "add": { "command": command } }))
+            .unwrap_err()
+            .to_string();
         assert!(error.starts_with(said), "{error}");
-        assert_eq!((sight(&mut run), ask(&mut run, "script", json!({}))), before);
+        assert_eq!(
+            (sight(&mut run), ask(&mut run, "script", json!({}))),
+            before
+        );
     }
 }

@@ -84,14 +84,20 @@ fn now() -> Instant {
 /// The skew that follows `known`.
 fn read_skew(known: Skew) -> Skew {
     let before = now();
-    let date = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let date = SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .unwrap_or_default();
     known.after_reading(before, Instant(date.as_millis() as u64), now())
 }
 
 fn connections_with(broker: BrokerId) -> impl Iterator<Item = Conn> {
-    Lane::ALL
-        .into_iter()
-        .flat_map(move |lane| [false, true].map(|outbound| Conn::Peer { broker, lane, outbound }))
+    Lane::ALL.into_iter().flat_map(move |lane| {
+        [false, true].map(|outbound| Conn::Peer {
+            broker,
+            lane,
+            outbound,
+        })
+    })
 }
 
 impl Cluster {
@@ -101,7 +107,10 @@ impl Cluster {
         happenings: SyncSender<Happening>,
     ) -> Cluster {
         let mut cluster = Cluster {
-            configs: configs.iter().map(|config| (config.node_id, config.clone())).collect(),
+            configs: configs
+                .iter()
+                .map(|config| (config.node_id, config.clone()))
+                .collect(),
             has_test_profile,
             nodes: BTreeMap::new(),
             killed: BTreeMap::new(),
@@ -111,56 +120,95 @@ impl Cluster {
             inputs: VecDeque::new(),
             happenings,
         };
-        configs.into_iter().for_each(|config| cluster.add(config, MemoryStorage::default()));
+        configs
+            .into_iter()
+            .for_each(|config| cluster.add(config, MemoryStorage::default()));
         cluster
     }
 
     fn add(&mut self, config: BrokerConfig, storage: MemoryStorage) {
         let id = config.node_id;
-        for (one, other) in self.nodes.keys().flat_map(|peer| [(id, *peer), (*peer, id)]) {
-            self.inputs.extend(
-                connections_with(other).map(|conn| (one, Input::Opened { conn, host: String::new() })),
-            );
+        for (one, other) in self
+            .nodes
+            .keys()
+            .flat_map(|peer| [(id, *peer), (*peer, id)])
+        {
+            self.inputs.extend(connections_with(other).map(|conn| {
+                (
+                    one,
+                    Input::Opened {
+                        conn,
+                        host: String::new(),
+                    },
+                )
+            }));
         }
         let seed = RandomState::new().hash_one(id.0);
-        let mut broker =
-            tabmq_broker::start(config, storage.recovered(), seed, now(), read_skew(Skew::default()));
+        let mut broker = tabmq_broker::start(
+            config,
+            storage.recovered(),
+            seed,
+            now(),
+            read_skew(Skew::default()),
+        );
         if self.has_test_profile {
             tabmq_broker::use_test_profile(&mut broker);
         }
-        self.nodes.insert(id, Node { broker, storage, wake_at: Some(now()) });
+        self.nodes.insert(
+            id,
+            Node {
+                broker,
+                storage,
+                wake_at: Some(now()),
+            },
+        );
     }
 
     fn config(&self, id: BrokerId) -> Result<&BrokerConfig, String> {
-        self.configs.get(&id).ok_or_else(|| format!("there is no broker {id}"))
+        self.configs
+            .get(&id)
+            .ok_or_else(|| format!("there is no broker {id}"))
     }
 
     fn start(&mut self, id: BrokerId) -> Result<(), String> {
         let mut config = self.config(id)?.clone();
         config.has_run = true;
-        let storage = self.killed.remove(&id).ok_or_else(|| format!("broker {id} is running"))?;
+        let storage = self
+            .killed
+            .remove(&id)
+            .ok_or_else(|| format!("broker {id} is running"))?;
         self.add(config, storage);
         Ok(())
     }
 
     fn kill(&mut self, id: BrokerId) -> Result<(), String> {
         self.config(id)?;
-        let node = self.nodes.remove(&id).ok_or_else(|| format!("broker {id} is not running"))?;
+        let node = self
+            .nodes
+            .remove(&id)
+            .ok_or_else(|| format!("broker {id} is not running"))?;
         self.killed.insert(id, node.storage);
         self.clients.retain(|_, client| client.broker != id);
         for peer in self.nodes.keys() {
-            self.inputs.extend(connections_with(id).map(|conn| (*peer, Input::Closed(conn))));
+            self.inputs
+                .extend(connections_with(id).map(|conn| (*peer, Input::Closed(conn))));
         }
         Ok(())
     }
 
     /// True if all live brokers may lead and know this of each other, or if they are too few to get there.
     fn is_settled(&self) -> bool {
-        let Some((id, first)) = self.nodes.first_key_value() else { return true };
+        let Some((id, first)) = self.nodes.first_key_value() else {
+            return true;
+        };
         let voters = &self.configs[id].voters;
-        let live = voters.iter().filter(|voter| self.nodes.contains_key(voter)).count();
-        let is_ready =
-            |node: &Node| node.broker.is_running() && node.broker.replayed() == first.broker.replayed();
+        let live = voters
+            .iter()
+            .filter(|voter| self.nodes.contains_key(voter))
+            .count();
+        let is_ready = |node: &Node| {
+            node.broker.is_running() && node.broker.replayed() == first.broker.replayed()
+        };
         2 * live <= voters.len() || self.nodes.values().all(is_ready)
     }
 
@@ -171,7 +219,9 @@ impl Cluster {
             }
             self.read_on();
             if !self.awaiting_ready.is_empty() && self.is_settled() {
-                self.awaiting_ready.drain(..).for_each(|answer| _ = answer.send(()));
+                self.awaiting_ready
+                    .drain(..)
+                    .for_each(|answer| _ = answer.send(()));
             }
             let wake_at = self.nodes.values().filter_map(|node| node.wake_at).min();
             let wait = wake_at.map_or(1000, |at| at.0.saturating_sub(now().0));
@@ -181,26 +231,44 @@ impl Cluster {
                 Err(RecvTimeoutError::Timeout) => {}
             }
             let now = now();
-            let due = self.nodes.iter().filter(|(_, node)| node.wake_at.is_some_and(|at| at <= now));
+            let due = self
+                .nodes
+                .iter()
+                .filter(|(_, node)| node.wake_at.is_some_and(|at| at <= now));
             self.inputs.extend(due.map(|(id, _)| (*id, Input::Tick)));
         }
     }
 
     fn happened(&mut self, happening: Happening) {
         match happening {
-            Happening::Accepted(id, stream) if self.nodes.contains_key(&id) => self.accept(id, stream),
+            Happening::Accepted(id, stream) if self.nodes.contains_key(&id) => {
+                self.accept(id, stream)
+            }
             Happening::Received(id, number, bytes) => {
                 if let Some(client) = self.clients.get_mut(&number) {
                     client.is_held = true;
-                    self.inputs.push_back((id, Input::Frame { from: Conn::Client(number), bytes }));
+                    self.inputs.push_back((
+                        id,
+                        Input::Frame {
+                            from: Conn::Client(number),
+                            bytes,
+                        },
+                    ));
                 }
             }
             Happening::Taken(id, number, bytes) if self.clients.contains_key(&number) => {
-                self.inputs.push_back((id, Input::Taken { by: Conn::Client(number), bytes }));
+                self.inputs.push_back((
+                    id,
+                    Input::Taken {
+                        by: Conn::Client(number),
+                        bytes,
+                    },
+                ));
             }
             Happening::Closed(id, number) => {
                 if self.clients.remove(&number).is_some() {
-                    self.inputs.push_back((id, Input::Closed(Conn::Client(number))));
+                    self.inputs
+                        .push_back((id, Input::Closed(Conn::Client(number))));
                 }
             }
             Happening::Kill(id, answer) => _ = answer.send(self.kill(id)),
@@ -214,7 +282,9 @@ impl Cluster {
     fn read_on(&mut self) {
         for (number, client) in &mut self.clients {
             let node = self.nodes.get(&client.broker);
-            if client.is_held && node.is_some_and(|node| !node.broker.is_behind(Conn::Client(*number))) {
+            if client.is_held
+                && node.is_some_and(|node| !node.broker.is_behind(Conn::Client(*number)))
+            {
                 client.is_held = false;
                 let _ = client.read_on.send(());
             }
@@ -227,12 +297,18 @@ impl Cluster {
         let (responses, to_write) = channel::<Bytes>();
         // Fails if the client is gone, which the thread that reads notices.
         let _ = stream.set_nodelay(true);
-        let (Ok(mut reading), Ok(mut writing)) = (stream.try_clone(), stream.try_clone()) else { return };
+        let (Ok(mut reading), Ok(mut writing)) = (stream.try_clone(), stream.try_clone()) else {
+            return;
+        };
         let happenings = self.happenings.clone();
         thread::spawn(move || {
             for bytes in to_write {
                 let written = writing.write_all(&bytes).is_ok();
-                if !written || happenings.send(Happening::Taken(id, number, bytes.len())).is_err() {
+                if !written
+                    || happenings
+                        .send(Happening::Taken(id, number, bytes.len()))
+                        .is_err()
+                {
                     return;
                 }
             }
@@ -252,13 +328,30 @@ impl Cluster {
                 }
             }
         });
-        self.clients.insert(number, Client { broker: id, stream, responses, read_on, is_held: false });
+        self.clients.insert(
+            number,
+            Client {
+                broker: id,
+                stream,
+                responses,
+                read_on,
+                is_held: false,
+            },
+        );
         let host = "/127.0.0.1".to_owned();
-        self.inputs.push_back((id, Input::Opened { conn: Conn::Client(number), host }));
+        self.inputs.push_back((
+            id,
+            Input::Opened {
+                conn: Conn::Client(number),
+                host,
+            },
+        ));
     }
 
     fn give(&mut self, id: BrokerId, input: Input) {
-        let Some(node) = self.nodes.get_mut(&id) else { return };
+        let Some(node) = self.nodes.get_mut(&id) else {
+            return;
+        };
         let begun = std::time::Instant::now();
         node.broker.set_skew(read_skew(node.broker.skew()));
         node.broker.handle(now(), input);
@@ -267,15 +360,31 @@ impl Cluster {
         }
         loop {
             match node.broker.poll_output() {
-                Output::Send { to: Conn::Client(number), bytes } => {
+                Output::Send {
+                    to: Conn::Client(number),
+                    bytes,
+                } => {
                     if let Some(client) = self.clients.get(&number) {
                         // Fails if the client is gone: the thread has ended then.
                         let _ = client.responses.send(bytes);
                     }
                 }
-                Output::Send { to: Conn::Peer { broker, lane, outbound }, bytes } => {
-                    let from = Conn::Peer { broker: id, lane, outbound: !outbound };
-                    self.inputs.push_back((broker, Input::Frame { from, bytes }));
+                Output::Send {
+                    to:
+                        Conn::Peer {
+                            broker,
+                            lane,
+                            outbound,
+                        },
+                    bytes,
+                } => {
+                    let from = Conn::Peer {
+                        broker: id,
+                        lane,
+                        outbound: !outbound,
+                    };
+                    self.inputs
+                        .push_back((broker, Input::Frame { from, bytes }));
                 }
                 Output::Close(Conn::Client(number)) => _ = self.clients.remove(&number),
                 Output::Submit { io, op } => {

@@ -18,7 +18,11 @@ pub struct Listener {
 }
 
 impl Listener {
-    pub fn open(broker: BrokerId, port: u16, happenings: SyncSender<Happening>) -> io::Result<Self> {
+    pub fn open(
+        broker: BrokerId,
+        port: u16,
+        happenings: SyncSender<Happening>,
+    ) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
         let address = listener.local_addr()?;
         let thread = thread::Builder::new().spawn(move || {
@@ -34,7 +38,10 @@ impl Listener {
                 }
             }
         })?;
-        Ok(Self { address, thread: Some(thread) })
+        Ok(Self {
+            address,
+            thread: Some(thread),
+        })
     }
 }
 

@@ -55,7 +55,10 @@ pub struct TcpClusterBuilder {
 impl TcpClusterBuilder {
     /// Sets the number of brokers, from 1 (the default) to 9. The first 1, 3 or 5 elect the controller.
     pub fn brokers(self, count: u32) -> Self {
-        Self { brokers: count, ..self }
+        Self {
+            brokers: count,
+            ..self
+        }
     }
 
     /// Sets the port of broker 1. The others get the following ports. By default, each broker takes a free port.
@@ -66,13 +69,21 @@ impl TcpClusterBuilder {
     /// Chooses the default timeouts. A failover takes about 9 s with [`Profile::Kafka`], the default, and 1 s with
     /// [`Profile::Lab`].
     pub fn profile(self, profile: Profile) -> Self {
-        Self { profile, has_test_profile: false, ..self }
+        Self {
+            profile,
+            has_test_profile: false,
+            ..self
+        }
     }
 
     /// Chooses the profile `test` instead of a [`Profile`]. It has Kafka's timeouts, but clients with their default settings join,
     /// rebalance and stop sooner.
     pub fn test_profile(self) -> Self {
-        Self { profile: Profile::Kafka, has_test_profile: true, ..self }
+        Self {
+            profile: Profile::Kafka,
+            has_test_profile: true,
+            ..self
+        }
     }
 
     /// Sets a broker config by its Kafka name, such as `default.replication.factor`.
@@ -84,7 +95,10 @@ impl TcpClusterBuilder {
     /// Starts the brokers, and waits until they are ready.
     pub fn start(self) -> Result<TcpCluster, Error> {
         if !(1..=BROKERS_MAX).contains(&self.brokers) {
-            return Err(invalid(format!("brokers: must be from 1 to {BROKERS_MAX}, not {}", self.brokers)));
+            return Err(invalid(format!(
+                "brokers: must be from 1 to {BROKERS_MAX}, not {}",
+                self.brokers
+            )));
         }
         if self.port.checked_add(self.brokers as u16 - 1).is_none() {
             return Err(invalid(format!(
@@ -101,10 +115,15 @@ impl TcpClusterBuilder {
                 warn_of_ignored(&config);
             }
             let port = if self.port == 0 { 0 } else { self.port + index };
-            let listener = Listener::open(config.node_id, port, happenings.clone()).map_err(|cause| {
-                Error::new(ErrorKind::Start, format!("cannot listen on port {port}: {cause}"))
-            })?;
-            (config.host, config.port) = (listener.address.ip().to_string(), listener.address.port());
+            let listener =
+                Listener::open(config.node_id, port, happenings.clone()).map_err(|cause| {
+                    Error::new(
+                        ErrorKind::Start,
+                        format!("cannot listen on port {port}: {cause}"),
+                    )
+                })?;
+            (config.host, config.port) =
+                (listener.address.ip().to_string(), listener.address.port());
             listeners.push(listener);
             configs.push(config);
         }
@@ -113,7 +132,11 @@ impl TcpClusterBuilder {
             .name("tabmq".into())
             .spawn(move || Cluster::new(configs, self.has_test_profile, to_brokers).run(&inbox));
         let brokers = brokers.map_err(|cause| Error::new(ErrorKind::Start, cause))?;
-        let cluster = TcpCluster { listeners, happenings, brokers: Some(brokers) };
+        let cluster = TcpCluster {
+            listeners,
+            happenings,
+            brokers: Some(brokers),
+        };
         cluster.ask(Happening::AwaitReady)?;
         Ok(cluster)
     }
@@ -134,9 +157,14 @@ impl TcpClusterBuilder {
             ("share.coordinator.state.topic.min.isr", in_sync),
         ];
         for (name, value) in defaults {
-            config.set(name, &value.to_string()).map_err(Error::of_config)?;
+            config
+                .set(name, &value.to_string())
+                .map_err(Error::of_config)?;
         }
-        for (name, value) in TEST_PROFILE_CONFIGS.iter().filter(|_| self.has_test_profile) {
+        for (name, value) in TEST_PROFILE_CONFIGS
+            .iter()
+            .filter(|_| self.has_test_profile)
+        {
             config.set(name, value).map_err(Error::of_config)?;
         }
         for (name, value) in &self.configs {
@@ -160,17 +188,23 @@ impl TcpCluster {
 
     /// The addresses of brokers 1, 2 and so on, separated by commas, for a client's `bootstrap.servers`.
     pub fn bootstrap_servers(&self) -> String {
-        self.listeners.iter().map(|listener| listener.address.to_string()).collect::<Vec<_>>().join(",")
+        self.listeners
+            .iter()
+            .map(|listener| listener.address.to_string())
+            .collect::<Vec<_>>()
+            .join(",")
     }
 
     /// Crashes a broker, which keeps its records. It also keeps its port, but closes every connection at once.
     pub fn kill(&self, broker: i32) -> Result<(), Error> {
-        self.ask(|answer| Happening::Kill(BrokerId(broker), answer))?.map_err(invalid)
+        self.ask(|answer| Happening::Kill(BrokerId(broker), answer))?
+            .map_err(invalid)
     }
 
     /// Starts a killed broker again. Waits until it may lead partitions, unless too few brokers run to elect a controller.
     pub fn start(&self, broker: i32) -> Result<(), Error> {
-        self.ask(|answer| Happening::Start(BrokerId(broker), answer))?.map_err(invalid)?;
+        self.ask(|answer| Happening::Start(BrokerId(broker), answer))?
+            .map_err(invalid)?;
         self.ask(Happening::AwaitReady)
     }
 
@@ -178,12 +212,15 @@ impl TcpCluster {
         let (answer, answered) = channel();
         // A failure drops the sender, which the next line notices.
         let _ = self.happenings.send(question(answer));
-        answered.recv_timeout(READY_WAIT).map_err(|cause| match cause {
-            RecvTimeoutError::Timeout => {
-                Error::new(ErrorKind::Start, format!("the brokers were not ready within {READY_WAIT:?}"))
-            }
-            _ => Error::new(ErrorKind::Closed, "a broker has panicked"),
-        })
+        answered
+            .recv_timeout(READY_WAIT)
+            .map_err(|cause| match cause {
+                RecvTimeoutError::Timeout => Error::new(
+                    ErrorKind::Start,
+                    format!("the brokers were not ready within {READY_WAIT:?}"),
+                ),
+                _ => Error::new(ErrorKind::Closed, "a broker has panicked"),
+            })
     }
 }
 
@@ -193,20 +230,30 @@ impl Drop for TcpCluster {
         let _ = self.happenings.send(Happening::Stop);
         let ended = self.brokers.take().map(JoinHandle::join);
         if !thread::panicking() {
-            assert!(ended.is_none_or(|ended| ended.is_ok()), "a broker has panicked");
+            assert!(
+                ended.is_none_or(|ended| ended.is_ok()),
+                "a broker has panicked"
+            );
         }
     }
 }
 
 /// A config has no effect if its documentation says so, or that of the topic config that inherits it.
 fn warn_of_ignored(config: &BrokerConfig) {
-    let entries = config.entries().into_iter().chain(topic_entries(config, &Default::default()));
-    let ignored =
-        entries.filter(|entry| entry.doc.contains("no effect here")).flat_map(|entry| entry.synonyms);
+    let entries = config
+        .entries()
+        .into_iter()
+        .chain(topic_entries(config, &Default::default()));
+    let ignored = entries
+        .filter(|entry| entry.doc.contains("no effect here"))
+        .flat_map(|entry| entry.synonyms);
     let given = ignored.filter(|synonym| synonym.source == Source::StaticBroker);
     let names = Vec::from_iter(BTreeSet::from_iter(given.map(|synonym| synonym.name)));
     if !names.is_empty() {
-        eprintln!("tabmq: these configs have no effect here: {}", names.join(", "));
+        eprintln!(
+            "tabmq: these configs have no effect here: {}",
+            names.join(", ")
+        );
     }
 }
 

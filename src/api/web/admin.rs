@@ -82,7 +82,12 @@ impl NewTopic {
     pub fn new(name: impl Into<String>, partitions: u32) -> Self {
         let (topic, num_partitions) = (name.into(), partitions);
         Self {
-            spec: TopicSpec { topic, num_partitions, replication_factor: None, config_entries: Vec::new() },
+            spec: TopicSpec {
+                topic,
+                num_partitions,
+                replication_factor: None,
+                config_entries: Vec::new(),
+            },
         }
     }
 
@@ -96,7 +101,10 @@ impl NewTopic {
     pub fn config(mut self, name: impl Into<String>, value: impl ToString) -> Self {
         let name = name.into();
         self.spec.config_entries.retain(|entry| entry.name != name);
-        self.spec.config_entries.push(ConfigEntry { name, value: value.to_string() });
+        self.spec.config_entries.push(ConfigEntry {
+            name,
+            value: value.to_string(),
+        });
         self
     }
 }
@@ -107,8 +115,14 @@ impl Admin {
         if self.call("createTopics", &topic.spec).await?.is_truthy() {
             return Ok(());
         }
-        let error = Error::new(ErrorKind::Kafka, format!("Topic '{}' already exists.", topic.spec.topic));
-        Err(Error { code: Some("TOPIC_ALREADY_EXISTS".into()), ..error })
+        let error = Error::new(
+            ErrorKind::Kafka,
+            format!("Topic '{}' already exists.", topic.spec.topic),
+        );
+        Err(Error {
+            code: Some("TOPIC_ALREADY_EXISTS".into()),
+            ..error
+        })
     }
 
     /// Creates a topic, or updates the configs of an existing one and adds partitions to it.
@@ -123,7 +137,14 @@ impl Admin {
 
     /// The names of all topics, sorted.
     pub async fn topics(&self) -> Result<Vec<String>, Error> {
-        let names = self.shared.call(&self.shared.clients.admin(), "listTopics", JsValue::UNDEFINED).await?;
+        let names = self
+            .shared
+            .call(
+                &self.shared.clients.admin(),
+                "listTopics",
+                JsValue::UNDEFINED,
+            )
+            .await?;
         let mut names: Vec<String> = js::from_js(names)?;
         names.sort_unstable();
         Ok(names)
@@ -131,9 +152,13 @@ impl Admin {
 
     /// The partitions of a topic, in order.
     pub async fn partitions(&self, topic: &str) -> Result<Vec<Partition>, Error> {
-        let [mut topic]: [TopicDescription; 1] =
-            js::from_js(js::get(&self.call("describeTopics", topic).await?, "topics"))?;
-        topic.partitions.sort_unstable_by_key(|partition| partition.partition_id);
+        let [mut topic]: [TopicDescription; 1] = js::from_js(js::get(
+            &self.call("describeTopics", topic).await?,
+            "topics",
+        ))?;
+        topic
+            .partitions
+            .sort_unstable_by_key(|partition| partition.partition_id);
         let partitions = topic.partitions.into_iter().map(|partition| Partition {
             id: partition.partition_id,
             leader: (partition.leader >= 0).then_some(partition.leader),
@@ -146,6 +171,8 @@ impl Admin {
 
     async fn call(&self, method: &str, topic: impl Serialize) -> Result<JsValue, Error> {
         let argument = js::to_js(&BTreeMap::from([("topics", [topic])]))?;
-        self.shared.call(&self.shared.clients.admin(), method, argument).await
+        self.shared
+            .call(&self.shared.clients.admin(), method, argument)
+            .await
     }
 }

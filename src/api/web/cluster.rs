@@ -75,7 +75,11 @@ impl ClusterBuilder {
     /// Chooses the default timeouts. A failover takes about 9 s with [`Profile::Kafka`], the default, and 1 s with
     /// [`Profile::Lab`].
     pub fn profile(mut self, profile: Profile) -> Self {
-        self.options.profile = Some(if profile == Profile::Lab { "lab" } else { "kafka" });
+        self.options.profile = Some(if profile == Profile::Lab {
+            "lab"
+        } else {
+            "kafka"
+        });
         self
     }
 
@@ -98,19 +102,28 @@ impl ClusterBuilder {
         for (name, value) in &self.options.config {
             config.set(name, value).map_err(Error::of_config)?;
         }
-        Ok(Cluster { shared: Shared::open(&self.options).await? })
+        Ok(Cluster {
+            shared: Shared::open(&self.options).await?,
+        })
     }
 }
 
 impl Cluster {
     /// Begins to configure a cluster. The same name opens the same data again.
     pub fn builder(name: impl Into<String>) -> ClusterBuilder {
-        ClusterBuilder { options: Options { name: name.into(), ..Options::default() } }
+        ClusterBuilder {
+            options: Options {
+                name: name.into(),
+                ..Options::default()
+            },
+        }
     }
 
     /// Wraps a cluster that the npm package's `createCluster` has opened. Dropping the result does not close it.
     pub fn from_js(cluster: JsValue) -> Result<Self, Error> {
-        Ok(Self { shared: Shared::new(cluster, false)? })
+        Ok(Self {
+            shared: Shared::new(cluster, false)?,
+        })
     }
 
     /// The cluster as the npm package presents it, for features such as transactions and snapshots.
@@ -120,7 +133,9 @@ impl Cluster {
 
     /// Returns the cluster's producer. It is fine to call this for each send.
     pub fn producer(&self) -> Producer {
-        Producer { shared: Arc::clone(&self.shared) }
+        Producer {
+            shared: Arc::clone(&self.shared),
+        }
     }
 
     /// Begins to configure a new member of a consumer group.
@@ -140,7 +155,9 @@ impl Cluster {
 
     /// Returns a client that manages topics.
     pub fn admin(&self) -> Admin {
-        Admin { shared: Arc::clone(&self.shared) }
+        Admin {
+            shared: Arc::clone(&self.shared),
+        }
     }
 
     /// Returns a stream of elections, rebalances and other events. The first stream also gets those from the start.
@@ -165,17 +182,26 @@ impl Cluster {
 
     /// Crashes a broker, which keeps only what it has stored. Brokers are numbered from 1.
     pub async fn kill(&self, broker: i32) -> Result<(), Error> {
-        self.shared.call(self.as_js(), "kill", broker.into()).await.map(drop)
+        self.shared
+            .call(self.as_js(), "kill", broker.into())
+            .await
+            .map(drop)
     }
 
     /// Starts a broker again, and waits until it may lead partitions.
     pub async fn start(&self, broker: i32) -> Result<(), Error> {
-        self.shared.call(self.as_js(), "start", broker.into()).await.map(drop)
+        self.shared
+            .call(self.as_js(), "start", broker.into())
+            .await
+            .map(drop)
     }
 
     /// Deletes all topics and groups, and creates the builder's topics again. Consumers join their groups anew.
     pub async fn reset(&self) -> Result<(), Error> {
-        self.shared.call(self.as_js(), "reset", JsValue::UNDEFINED).await.map(drop)
+        self.shared
+            .call(self.as_js(), "reset", JsValue::UNDEFINED)
+            .await
+            .map(drop)
     }
 
     /// Waits up to 10 s for pending sends, then closes the cluster in this tab and keeps its data. If other tabs have it
@@ -190,6 +216,9 @@ impl Cluster {
     }
 
     async fn end(&self, how: &str) -> Result<(), Error> {
-        JsFuture::from(self.shared.clients.end(how)).await.map(drop).map_err(|thrown| js::error(&thrown))
+        JsFuture::from(self.shared.clients.end(how))
+            .await
+            .map(drop)
+            .map_err(|thrown| js::error(&thrown))
     }
 }

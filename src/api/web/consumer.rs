@@ -32,13 +32,23 @@ struct Options {
 
 impl ConsumerBuilder {
     pub(super) fn new(shared: Arc<Shared>, group_id: String) -> Self {
-        Self { shared, options: Options { group_id, max_poll_interval: None }, from_beginning: false }
+        Self {
+            shared,
+            options: Options {
+                group_id,
+                max_poll_interval: None,
+            },
+            from_beginning: false,
+        }
     }
 
     /// Reads a partition from its first record if the group has committed no offset for it. By default, the consumer then
     /// gets only the records that are sent after [`subscribe`](Self::subscribe).
     pub fn from_beginning(self) -> Self {
-        Self { from_beginning: true, ..self }
+        Self {
+            from_beginning: true,
+            ..self
+        }
     }
 
     /// Sets how long you may work on one message before the group gives your partitions to other members. The default is
@@ -53,11 +63,20 @@ impl ConsumerBuilder {
         self,
         topics: impl IntoIterator<Item = impl AsRef<str>>,
     ) -> Result<Consumer, Error> {
-        let Self { shared, options, from_beginning } = self;
-        let topics: Vec<String> = topics.into_iter().map(|topic| topic.as_ref().to_owned()).collect();
+        let Self {
+            shared,
+            options,
+            from_beginning,
+        } = self;
+        let topics: Vec<String> = topics
+            .into_iter()
+            .map(|topic| topic.as_ref().to_owned())
+            .collect();
         let messages = Messages::new(shared, &options)?;
         let Client { shared, reader } = &*messages.client;
-        shared.wait(reader.subscribe(js::to_js(&topics)?, from_beginning)).await?;
+        shared
+            .wait(reader.subscribe(js::to_js(&topics)?, from_beginning))
+            .await?;
         Ok(Consumer { messages })
     }
 }
@@ -91,7 +110,9 @@ impl Consumer {
     /// Returns a handle that commits messages which you process concurrently. Call this before you read them.
     pub fn committer(&self) -> Committer {
         self.messages.client.reader.track();
-        Committer { client: Arc::clone(&self.messages.client) }
+        Committer {
+            client: Arc::clone(&self.messages.client),
+        }
     }
 
     /// The topics and partitions that this member reads, sorted. The list is empty during a rebalance.
@@ -138,6 +159,14 @@ fn commit_with(
     message: &Message,
 ) -> impl Future<Output = Result<(), Error>> + use<> {
     let (client, topic) = (Arc::clone(client), message.topic.clone());
-    let Message { partition, offset, .. } = *message;
-    async move { client.shared.wait(method(&client.reader, &topic, partition, offset as f64)).await.map(drop) }
+    let Message {
+        partition, offset, ..
+    } = *message;
+    async move {
+        client
+            .shared
+            .wait(method(&client.reader, &topic, partition, offset as f64))
+            .await
+            .map(drop)
+    }
 }

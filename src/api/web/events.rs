@@ -42,7 +42,11 @@ js::opaque_debug!(Events);
 impl Events {
     pub(super) fn new(shared: Arc<Shared>) -> Self {
         let waiter = Waiter::default();
-        Self { queue: shared.clients.events(waiter.callback()).ok(), shared, waiter }
+        Self {
+            queue: shared.clients.events(waiter.callback()).ok(),
+            shared,
+            waiter,
+        }
     }
 
     /// Waits for the next event.

@@ -38,37 +38,61 @@ pub struct Fault {
 impl Fault {
     /// The request is not carried out, and gets this error.
     pub fn error(api: impl Into<String>, error: impl Into<String>) -> Self {
-        Self { api: api.into(), error: Some(error.into()), ..Self::default() }
+        Self {
+            api: api.into(),
+            error: Some(error.into()),
+            ..Self::default()
+        }
     }
 
     /// The request is carried out, and its response comes this much later.
     pub fn delay(api: impl Into<String>, delay: Duration) -> Self {
-        Self { api: api.into(), delay_ms: Some(delay.as_millis() as f64), ..Self::default() }
+        Self {
+            api: api.into(),
+            delay_ms: Some(delay.as_millis() as f64),
+            ..Self::default()
+        }
     }
 
     /// The request is carried out, and the connection closes in place of the response.
     pub fn lose_response(api: impl Into<String>) -> Self {
-        Self { api: api.into(), lose_response: true, ..Self::default() }
+        Self {
+            api: api.into(),
+            lose_response: true,
+            ..Self::default()
+        }
     }
 
     /// Only requests that name this topic.
     pub fn topic(self, name: impl Into<String>) -> Self {
-        Self { topic: Some(name.into()), ..self }
+        Self {
+            topic: Some(name.into()),
+            ..self
+        }
     }
 
     /// Only requests that name this partition.
     pub fn partition(self, partition: i32) -> Self {
-        Self { partition: Some(partition), ..self }
+        Self {
+            partition: Some(partition),
+            ..self
+        }
     }
 
     /// Only requests that name this group.
     pub fn group(self, name: impl Into<String>) -> Self {
-        Self { group_id: Some(name.into()), ..self }
+        Self {
+            group_id: Some(name.into()),
+            ..self
+        }
     }
 
     /// Sets how many requests it hits, from 1 (the default) to 1,000,000.
     pub fn count(self, count: u32) -> Self {
-        Self { count: Some(count), ..self }
+        Self {
+            count: Some(count),
+            ..self
+        }
     }
 }
 
@@ -84,13 +108,19 @@ js::opaque_debug!(InjectedFault);
 impl InjectedFault {
     /// Waits up to 30 s for its first hit.
     pub async fn fired(&self) -> Result<(), Error> {
-        self.shared.call(&self.fault, "fired", JsValue::UNDEFINED).await.map(drop)
+        self.shared
+            .call(&self.fault, "fired", JsValue::UNDEFINED)
+            .await
+            .map(drop)
     }
 
     /// Removes it.
     pub fn clear(&self) {
         // It does not throw.
-        js::get(&self.fault, "clear").unchecked_into::<Function>().call0(&self.fault).ok();
+        js::get(&self.fault, "clear")
+            .unchecked_into::<Function>()
+            .call0(&self.fault)
+            .ok();
     }
 }
 
@@ -98,8 +128,12 @@ impl Cluster {
     /// Lets the next requests of clients fail, wait, or lose their response. The brokers must run in this tab.
     pub fn inject_fault(&self, fault: Fault) -> Result<InjectedFault, Error> {
         let inject = js::get(self.as_js(), "injectFault").unchecked_into::<Function>();
-        let fault =
-            inject.call1(self.as_js(), &js::to_js(&fault)?).map_err(|thrown| self.shared.error(&thrown))?;
-        Ok(InjectedFault { shared: Arc::clone(&self.shared), fault })
+        let fault = inject
+            .call1(self.as_js(), &js::to_js(&fault)?)
+            .map_err(|thrown| self.shared.error(&thrown))?;
+        Ok(InjectedFault {
+            shared: Arc::clone(&self.shared),
+            fault,
+        })
     }
 }

@@ -81,17 +81,28 @@ impl Shared {
                 "Cluster runs only in a browser. Native programs use TcpCluster.",
             ));
         }
-        let inflate = Closure::<dyn Fn(Vec<u8>, f64) -> Result<Option<Vec<u8>>, JsValue>>::new(inflate);
+        let inflate =
+            Closure::<dyn Fn(Vec<u8>, f64) -> Result<Option<Vec<u8>>, JsValue>>::new(inflate);
         let options = to_js(options)?;
-        let opening = GLUE_URL
-            .with(|glue| open_cluster(glue, wasm_bindgen::module(), inflate.into_js_value(), options));
+        let opening = GLUE_URL.with(|glue| {
+            open_cluster(
+                glue,
+                wasm_bindgen::module(),
+                inflate.into_js_value(),
+                options,
+            )
+        });
         let (sender, opened) = futures_channel::oneshot::channel();
         // In a task, so that the cluster is closed again if the caller has stopped waiting.
         spawn_local(async move {
-            let cluster = JsFuture::from(opening).await.map_err(|thrown| error(&thrown));
+            let cluster = JsFuture::from(opening)
+                .await
+                .map_err(|thrown| error(&thrown));
             let _ = sender.send(cluster.and_then(|cluster| Self::new(cluster, true)));
         });
-        opened.await.map_err(|cause| Error::new(ErrorKind::Start, cause))?
+        opened
+            .await
+            .map_err(|cause| Error::new(ErrorKind::Start, cause))?
     }
 
     pub fn new(cluster: JsValue, closes_on_drop: bool) -> Result<Arc<Self>, Error> {
@@ -102,13 +113,20 @@ impl Shared {
             ));
         }
         let clients = clients_of(&cluster).map_err(|thrown| error(&thrown))?;
-        Ok(Arc::new(Self { cluster, clients, closes_on_drop }))
+        Ok(Arc::new(Self {
+            cluster,
+            clients,
+            closes_on_drop,
+        }))
     }
 
     pub fn check_open(&self) -> Result<(), Error> {
         match self.clients.closed() {
             reason if reason.is_undefined() => Ok(()),
-            reason => Err(Error { kind: ErrorKind::Closed, ..error(&reason) }),
+            reason => Err(Error {
+                kind: ErrorKind::Closed,
+                ..error(&reason)
+            }),
         }
     }
 
@@ -122,10 +140,20 @@ impl Shared {
     }
 
     /// Calls an async method of the package.
-    pub async fn call(&self, object: &JsValue, method: &str, argument: JsValue) -> Result<JsValue, Error> {
+    pub async fn call(
+        &self,
+        object: &JsValue,
+        method: &str,
+        argument: JsValue,
+    ) -> Result<JsValue, Error> {
         self.check_open()?;
-        let result = get(object, method).unchecked_into::<Function>().call1(object, &argument);
-        self.wait(Promise::resolve(&result.map_err(|thrown| self.error(&thrown))?)).await
+        let result = get(object, method)
+            .unchecked_into::<Function>()
+            .call1(object, &argument);
+        self.wait(Promise::resolve(
+            &result.map_err(|thrown| self.error(&thrown))?,
+        ))
+        .await
     }
 }
 
@@ -157,7 +185,12 @@ impl Waiter {
     /// A function that wakes the task. JavaScript's garbage collector frees it.
     pub fn callback(&self) -> JsValue {
         let waker = Rc::downgrade(&self.0);
-        let wake = move || waker.upgrade().and_then(|waker| waker.take()).map_or((), Waker::wake);
+        let wake = move || {
+            waker
+                .upgrade()
+                .and_then(|waker| waker.take())
+                .map_or((), Waker::wake)
+        };
         Closure::<dyn Fn()>::new(wake).into_js_value()
     }
 }
@@ -173,7 +206,9 @@ pub fn get(object: &JsValue, name: &str) -> JsValue {
 
 pub fn to_js(value: &impl Serialize) -> Result<JsValue, Error> {
     let serializer = serde_wasm_bindgen::Serializer::new().serialize_maps_as_objects(true);
-    value.serialize(&serializer).map_err(|cause| Error::new(ErrorKind::InvalidInput, cause))
+    value
+        .serialize(&serializer)
+        .map_err(|cause| Error::new(ErrorKind::InvalidInput, cause))
 }
 
 pub fn from_js<T: DeserializeOwned>(value: JsValue) -> Result<T, Error> {
@@ -186,7 +221,10 @@ const RUST_WORDS: [(&str, &str); 7] = [
     ("maxPollInterval: ", "max_poll_interval (in ms): "),
     ("numPartitions: ", "partitions: "),
     ("replicationFactor: ", "replicas: "),
-    ("a list of topic names or regular expressions", "at least one topic name"),
+    (
+        "a list of topic names or regular expressions",
+        "at least one topic name",
+    ),
     ("Set workerUrl to the URL of worker.js, or allow", "Allow"),
     ("frameworks.md in the package", "rust.md"),
 ];
@@ -197,13 +235,17 @@ pub fn error(thrown: &JsValue) -> Error {
         _ if text("type").is_some() => ErrorKind::Kafka,
         "TabmqOptionError" => ErrorKind::InvalidInput,
         "TabmqStartError" | "TabmqClusterInUseError" => ErrorKind::Start,
-        "KafkaJSConnectionError" | "KafkaJSRequestTimeoutError" | "KafkaJSTimeout" => ErrorKind::Unavailable,
+        "KafkaJSConnectionError" | "KafkaJSRequestTimeoutError" | "KafkaJSTimeout" => {
+            ErrorKind::Unavailable
+        }
         _ => ErrorKind::Other,
     };
     let message = text("message").unwrap_or_else(|| format!("{thrown:?}"));
     Error {
         kind,
-        message: RUST_WORDS.iter().fold(message, |message, (js, rust)| message.replace(js, rust)),
+        message: RUST_WORDS
+            .iter()
+            .fold(message, |message, (js, rust)| message.replace(js, rust)),
         code: text("type").or_else(|| get(&get(thrown, "coded"), "code").as_string()),
         is_retriable: kind == ErrorKind::Unavailable || get(thrown, "retriable").is_truthy(),
         outcomes: outcomes_of(thrown),
@@ -211,7 +253,9 @@ pub fn error(thrown: &JsValue) -> Error {
 }
 
 fn outcomes_of(thrown: &JsValue) -> Vec<SendOutcome> {
-    let names = get(thrown, "outcomes").dyn_into::<js_sys::Array>().unwrap_or_default();
+    let names = get(thrown, "outcomes")
+        .dyn_into::<js_sys::Array>()
+        .unwrap_or_default();
     let outcome = |name: JsValue| match name.as_string().as_deref() {
         Some("stored") => SendOutcome::Stored,
         Some("failed") => SendOutcome::Failed,
@@ -229,7 +273,8 @@ impl From<Error> for JsValue {
 /// Takes the place of the package's `zip/inflate.js`, which needs an npm package.
 fn inflate(data: Vec<u8>, bytes_max: f64) -> Result<Option<Vec<u8>>, JsValue> {
     let mut bytes = Vec::new();
-    let mut decoder = flate2::bufread::DeflateDecoder::new(data.as_slice()).take(bytes_max as u64 + 1);
+    let mut decoder =
+        flate2::bufread::DeflateDecoder::new(data.as_slice()).take(bytes_max as u64 + 1);
     decoder.read_to_end(&mut bytes).map_err(JsError::from)?;
     Ok((bytes.len() as f64 <= bytes_max).then_some(bytes))
 }

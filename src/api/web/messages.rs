@@ -43,7 +43,13 @@ impl Message {
 
     /// Parses the value as JSON, or fails with [`ErrorKind::InvalidInput`]. A tombstone counts as `null`.
     pub fn json<'a, T: Deserialize<'a>>(&'a self) -> Result<T, Error> {
-        let Self { topic, partition, offset, value, .. } = self;
+        let Self {
+            topic,
+            partition,
+            offset,
+            value,
+            ..
+        } = self;
         serde_json::from_slice(value.as_deref().unwrap_or(b"null")).map_err(|cause| {
             let message = format!("cannot decode offset {offset} of {topic}-{partition}: {cause}");
             Error::new(ErrorKind::InvalidInput, message)
@@ -52,7 +58,11 @@ impl Message {
 
     /// The value of the last header with this name.
     pub fn header(&self, name: &str) -> Option<&[u8]> {
-        self.headers.iter().rfind(|(other, _)| other == name)?.1.as_deref()
+        self.headers
+            .iter()
+            .rfind(|(other, _)| other == name)?
+            .1
+            .as_deref()
     }
 }
 
@@ -80,9 +90,15 @@ impl Messages {
     pub(super) fn new(shared: Arc<Shared>, options: &impl Serialize) -> Result<Self, Error> {
         shared.check_open()?;
         let waiter = Waiter::default();
-        let reader = shared.clients.reader(js::to_js(options)?, waiter.callback());
+        let reader = shared
+            .clients
+            .reader(js::to_js(options)?, waiter.callback());
         let reader = reader.map_err(|thrown| shared.error(&thrown))?;
-        Ok(Self { client: Arc::new(Client { shared, reader }), waiter, batch: Batch::default() })
+        Ok(Self {
+            client: Arc::new(Client { shared, reader }),
+            waiter,
+            batch: Batch::default(),
+        })
     }
 
     pub(super) async fn without_group(
@@ -100,15 +116,32 @@ impl Messages {
             partition: i32,
             offset: f64,
         }
-        let place =
-            |(partition, offset)| Place { partition, offset: Number::MAX_SAFE_INTEGER.min(offset as f64) };
-        let messages = Self::new(shared, &Options { topic, from: from.into_iter().map(place).collect() })?;
-        messages.client.shared.wait(messages.client.reader.run()).await?;
+        let place = |(partition, offset)| Place {
+            partition,
+            offset: Number::MAX_SAFE_INTEGER.min(offset as f64),
+        };
+        let messages = Self::new(
+            shared,
+            &Options {
+                topic,
+                from: from.into_iter().map(place).collect(),
+            },
+        )?;
+        messages
+            .client
+            .shared
+            .wait(messages.client.reader.run())
+            .await?;
         Ok(messages)
     }
 
     fn take(&mut self) -> Result<Option<Message>, Error> {
-        match self.client.reader.take().map_err(|thrown| self.client.shared.error(&thrown))? {
+        match self
+            .client
+            .reader
+            .take()
+            .map_err(|thrown| self.client.shared.error(&thrown))?
+        {
             ..0 => return Ok(None),
             0 => self.batch = js::from_js::<PackedBatch>(self.client.reader.batch())?.into(),
             _ => {}
@@ -168,7 +201,15 @@ struct Batch {
 }
 
 impl From<PackedBatch> for Batch {
-    fn from(PackedBatch { topic, partition, names, bytes, numbers }: PackedBatch) -> Self {
+    fn from(
+        PackedBatch {
+            topic,
+            partition,
+            names,
+            bytes,
+            numbers,
+        }: PackedBatch,
+    ) -> Self {
         Self {
             topic,
             partition,
@@ -198,6 +239,8 @@ impl Batch {
         let (start, length) = (self.numbers.next()?, self.numbers.next()? as usize);
         let range = start as usize..start as usize + length;
         // A copy, or each message that the app keeps would keep its whole batch in memory.
-        self.bytes.get(range).map(|piece| (start >= 0.0).then(|| Bytes::copy_from_slice(piece)))
+        self.bytes
+            .get(range)
+            .map(|piece| (start >= 0.0).then(|| Bytes::copy_from_slice(piece)))
     }
 }

@@ -43,18 +43,28 @@ impl Record {
 
     /// Sets the key. Its hash chooses the partition, as in Kafka's Java client.
     pub fn key(self, key: impl AsRef<[u8]>) -> Self {
-        Self { key: Some(key.as_ref().to_vec()), ..self }
+        Self {
+            key: Some(key.as_ref().to_vec()),
+            ..self
+        }
     }
 
     /// Sets the value. A record without one is a tombstone, which deletes its key from a compacted topic.
     pub fn value(self, value: impl AsRef<[u8]>) -> Self {
-        Self { value: Some(value.as_ref().to_vec()), ..self }
+        Self {
+            value: Some(value.as_ref().to_vec()),
+            ..self
+        }
     }
 
     /// Sets the value to the JSON of `value`, or fails with [`ErrorKind::InvalidInput`].
     pub fn json(self, value: &(impl Serialize + ?Sized)) -> Result<Self, Error> {
-        let json = serde_json::to_vec(value).map_err(|cause| Error::new(ErrorKind::InvalidInput, cause))?;
-        Ok(Self { value: Some(json), ..self })
+        let json = serde_json::to_vec(value)
+            .map_err(|cause| Error::new(ErrorKind::InvalidInput, cause))?;
+        Ok(Self {
+            value: Some(json),
+            ..self
+        })
     }
 
     /// Adds a header. A name may be repeated.
@@ -65,12 +75,18 @@ impl Record {
 
     /// Chooses the partition, regardless of the key.
     pub fn partition(self, partition: i32) -> Self {
-        Self { partition: Some(partition), ..self }
+        Self {
+            partition: Some(partition),
+            ..self
+        }
     }
 
     /// Sets the timestamp in milliseconds since the Unix epoch. The default is the time of the send.
     pub fn timestamp(self, ms: i64) -> Self {
-        Self { timestamp: Some(ms), ..self }
+        Self {
+            timestamp: Some(ms),
+            ..self
+        }
     }
 }
 
@@ -84,7 +100,11 @@ impl From<Record> for Message {
             timestamp: record.timestamp.unwrap_or_default(),
             key: record.key.map(Into::into),
             value: record.value.map(Into::into),
-            headers: record.headers.into_iter().map(|(name, value)| (name, Some(value.into()))).collect(),
+            headers: record
+                .headers
+                .into_iter()
+                .map(|(name, value)| (name, Some(value.into())))
+                .collect(),
         }
     }
 }
@@ -131,8 +151,17 @@ impl Producer {
     fn begin(&self, records: impl IntoIterator<Item = Record>) -> (Arc<Shared>, JsFuture) {
         let mut packed = Packed::default();
         records.into_iter().for_each(|record| packed.pack(&record));
-        let (bytes, numbers) = (Uint8Array::from(&packed.bytes[..]), Float64Array::from(&packed.numbers[..]));
-        (Arc::clone(&self.shared), self.shared.clients.send(bytes, numbers, packed.names).into())
+        let (bytes, numbers) = (
+            Uint8Array::from(&packed.bytes[..]),
+            Float64Array::from(&packed.numbers[..]),
+        );
+        (
+            Arc::clone(&self.shared),
+            self.shared
+                .clients
+                .send(bytes, numbers, packed.names)
+                .into(),
+        )
     }
 }
 
@@ -149,8 +178,10 @@ struct Packed {
 impl Packed {
     fn pack(&mut self, record: &Record) {
         self.name(&record.topic);
-        self.numbers.push(record.partition.map_or(f64::NAN, f64::from));
-        self.numbers.push(record.timestamp.map_or(f64::NAN, |ms| ms as f64));
+        self.numbers
+            .push(record.partition.map_or(f64::NAN, f64::from));
+        self.numbers
+            .push(record.timestamp.map_or(f64::NAN, |ms| ms as f64));
         self.piece(record.key.as_deref());
         self.piece(record.value.as_deref());
         self.numbers.push(record.headers.len() as f64);
@@ -162,13 +193,17 @@ impl Packed {
 
     fn name(&mut self, name: &str) {
         let index = self.indexes.get(name).copied().unwrap_or_else(|| {
-            *self.indexes.entry(name.to_owned()).or_insert(self.names.push(&name.into()) - 1)
+            *self
+                .indexes
+                .entry(name.to_owned())
+                .or_insert(self.names.push(&name.into()) - 1)
         });
         self.numbers.push(index.into());
     }
 
     fn piece(&mut self, bytes: Option<&[u8]>) {
-        self.numbers.push(bytes.map_or(-1.0, |bytes| bytes.len() as f64));
+        self.numbers
+            .push(bytes.map_or(-1.0, |bytes| bytes.len() as f64));
         self.bytes.extend_from_slice(bytes.unwrap_or_default());
     }
 }

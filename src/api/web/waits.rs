@@ -32,7 +32,14 @@ struct Options {
 
 impl Wait {
     pub(super) fn new(shared: &Arc<Shared>, method: &'static str, consumers: Option<u32>) -> Self {
-        Self { shared: Arc::clone(shared), method, options: Options { consumers, ..Options::default() } }
+        Self {
+            shared: Arc::clone(shared),
+            method,
+            options: Options {
+                consumers,
+                ..Options::default()
+            },
+        }
     }
 
     /// Waits only for this group.
@@ -54,7 +61,11 @@ impl IntoFuture for Wait {
 
     fn into_future(self) -> Self::IntoFuture {
         Box::pin(async move {
-            let Self { shared, method, options } = self;
+            let Self {
+                shared,
+                method,
+                options,
+            } = self;
             let options = js::to_js(&options)?;
             let abort = Abort::on(&options).map_err(|thrown| js::error(&thrown))?;
             let result = shared.call(&shared.cluster, method, options).await;
@@ -78,6 +89,8 @@ impl Abort {
 
 impl Drop for Abort {
     fn drop(&mut self) {
-        let _ = js::get(&self.0, "abort").unchecked_into::<Function>().call0(&self.0);
+        let _ = js::get(&self.0, "abort")
+            .unchecked_into::<Function>()
+            .call0(&self.0);
     }
 }

@@ -188,13 +188,18 @@ impl BrokerConfig {
 
     /// Sets a static config by Kafka's name, before the broker starts.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
-        let row = row(name).ok_or_else(|| ConfigError::Unknown { scope: "", name: name.to_owned() })?;
+        let row = row(name).ok_or_else(|| ConfigError::Unknown {
+            scope: "",
+            name: name.to_owned(),
+        })?;
         let value = row.kind.normalize(name, value)?;
         match row.name {
             "broker.rack" => self.rack = Some(value),
             // The host sets the broker's identity.
             "node.id" | "broker.id" | "advertised.listeners" => {
-                return Err(ConfigError::ReadOnly { name: name.to_owned() });
+                return Err(ConfigError::ReadOnly {
+                    name: name.to_owned(),
+                });
             }
             name => {
                 self.fixed.insert(name, value);
@@ -206,22 +211,36 @@ impl BrokerConfig {
 
     /// Replaces the dynamic configs. `own`: those of this broker. `shared`: those of all brokers. Invalid values are
     /// ignored.
-    pub fn set_dynamic(&mut self, own: SortedMap<String, String>, shared: SortedMap<String, String>) {
+    pub fn set_dynamic(
+        &mut self,
+        own: SortedMap<String, String>,
+        shared: SortedMap<String, String>,
+    ) {
         (self.own, self.shared) = (own, shared);
         self.values = Values::of(self);
     }
 
     /// True if `set_dynamic` with these arguments would change nothing.
-    pub fn has_dynamic(&self, own: &SortedMap<String, String>, shared: &SortedMap<String, String>) -> bool {
+    pub fn has_dynamic(
+        &self,
+        own: &SortedMap<String, String>,
+        shared: &SortedMap<String, String>,
+    ) -> bool {
         (&self.own, &self.shared) == (own, shared)
     }
 
     /// Checks dynamic broker configs, as Kafka's validator does. Unknown names are accepted, because they may belong to
     /// a plugin.
     pub fn check_dynamic(configs: &SortedMap<String, String>) -> Result<(), ConfigError> {
-        let known = || configs.iter().filter_map(|(name, value)| Some((row(name)?, value)));
+        let known = || {
+            configs
+                .iter()
+                .filter_map(|(name, value)| Some((row(name)?, value)))
+        };
         if let Some((fixed, _)) = known().find(|(row, _)| !row.dynamic) {
-            return Err(ConfigError::ReadOnly { name: fixed.name.to_owned() });
+            return Err(ConfigError::ReadOnly {
+                name: fixed.name.to_owned(),
+            });
         }
         known().try_for_each(|(row, value)| row.kind.normalize(row.name, value).map(drop))
     }
@@ -229,7 +248,11 @@ impl BrokerConfig {
     /// The type of a broker config, and its value without dynamic configs.
     pub fn config_kind(&self, name: &str) -> Option<(super::Kind, Option<String>)> {
         let row = row(name)?;
-        let value = self.fixed.get(row.name).map(String::as_str).or(self.default_of(row));
+        let value = self
+            .fixed
+            .get(row.name)
+            .map(String::as_str)
+            .or(self.default_of(row));
         Some((row.kind, value.map(str::to_owned)))
     }
 
@@ -250,15 +273,22 @@ impl BrokerConfig {
                 doc: row.doc,
             }
         });
-        let names = self.own.keys().chain(self.shared.keys()).collect::<crate::sorted::SortedSet<_>>();
-        let unknown = names.into_iter().filter(|name| row(name).is_none()).map(|name| ConfigEntry {
-            name: name.clone(),
-            value: None,
-            kind: None,
-            read_only: false,
-            synonyms: Vec::new(),
-            doc: "",
-        });
+        let names = self
+            .own
+            .keys()
+            .chain(self.shared.keys())
+            .collect::<crate::sorted::SortedSet<_>>();
+        let unknown = names
+            .into_iter()
+            .filter(|name| row(name).is_none())
+            .map(|name| ConfigEntry {
+                name: name.clone(),
+                value: None,
+                kind: None,
+                read_only: false,
+                synonyms: Vec::new(),
+                doc: "",
+            });
         known.chain(unknown).collect()
     }
 
@@ -267,7 +297,11 @@ impl BrokerConfig {
         let entry = |(name, value): (&String, &String)| {
             let row = row(name);
             let value = normal(row, value).unwrap_or_default();
-            let synonym = Synonym { name: name.clone(), value, source: Source::DynamicDefaultBroker };
+            let synonym = Synonym {
+                name: name.clone(),
+                value,
+                source: Source::DynamicDefaultBroker,
+            };
             ConfigEntry {
                 name: name.clone(),
                 value: row.is_some().then(|| synonym.value.clone()),
@@ -291,9 +325,14 @@ impl BrokerConfig {
             match (*factor, value.parse::<i64>()) {
                 (1, _) | (_, Err(_)) => Some(value.into_owned()),
                 // A negative number means no limit, in any unit.
-                (factor, Ok(number)) => {
-                    Some(if number < 0 { -1 } else { number.saturating_mul(factor) }.to_string())
-                }
+                (factor, Ok(number)) => Some(
+                    if number < 0 {
+                        -1
+                    } else {
+                        number.saturating_mul(factor)
+                    }
+                    .to_string(),
+                ),
             }
         })
     }
@@ -313,7 +352,11 @@ impl BrokerConfig {
         ];
         let all = layers.into_iter().flat_map(|(source, of)| {
             family.iter().filter_map(move |name| {
-                Some(Synonym { name: (*name).to_owned(), value: of(self, name)?.into_owned(), source })
+                Some(Synonym {
+                    name: (*name).to_owned(),
+                    value: of(self, name)?.into_owned(),
+                    source,
+                })
             })
         });
         all.skip_while(|synonym| synonym.name != name).collect()
@@ -339,9 +382,15 @@ impl BrokerConfig {
     fn fixed_value(&self, name: &'static str) -> Option<Cow<'_, str>> {
         match name {
             "node.id" | "broker.id" => Some(Cow::Owned(self.node_id.to_string())),
-            "advertised.listeners" => Some(Cow::Owned(format!("PLAINTEXT://{}:{}", self.host, self.port))),
+            "advertised.listeners" => Some(Cow::Owned(format!(
+                "PLAINTEXT://{}:{}",
+                self.host, self.port
+            ))),
             "broker.rack" => self.rack.as_deref().map(Cow::Borrowed),
-            name => self.fixed.get(name).map(|value| Cow::Borrowed(value.as_str())),
+            name => self
+                .fixed
+                .get(name)
+                .map(|value| Cow::Borrowed(value.as_str())),
         }
     }
 
@@ -393,19 +442,33 @@ mod tests {
     }
 
     fn map(configs: &[(&str, &str)]) -> SortedMap<String, String> {
-        configs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
+        configs
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+            .collect()
     }
 
     fn synonyms(config: &BrokerConfig, name: &'static str) -> Vec<(Source, String)> {
-        let of = |synonym: Synonym| (synonym.source, format!("{}={}", synonym.name, synonym.value));
+        let of = |synonym: Synonym| {
+            (
+                synonym.source,
+                format!("{}={}", synonym.name, synonym.value),
+            )
+        };
         config.synonyms(name).into_iter().map(of).collect()
     }
 
     #[test]
     fn a_refused_value_names_the_config_and_its_bounds() {
         let error = config().set("num.partitions", "0").unwrap_err().to_string();
-        assert_eq!(error, "Invalid value 0 for configuration num.partitions: Value must be at least 1");
-        let unknown = ConfigError::Unknown { scope: "", name: "no.such".into() };
+        assert_eq!(
+            error,
+            "Invalid value 0 for configuration num.partitions: Value must be at least 1"
+        );
+        let unknown = ConfigError::Unknown {
+            scope: "",
+            name: "no.such".into(),
+        };
         assert_eq!(config().set("no.such", "1"), Err(unknown));
     }
 
@@ -429,12 +492,21 @@ mod tests {
         );
         config.set("log.cleaner.backoff.ms", "10000").unwrap();
         let own = map(&[("log.retention.ms", "1000000")]);
-        config.set_dynamic(own, map(&[("log.retention.ms", "2000000"), ("message.max.bytes", "3000000")]));
+        config.set_dynamic(
+            own,
+            map(&[
+                ("log.retention.ms", "2000000"),
+                ("message.max.bytes", "3000000"),
+            ]),
+        );
         assert_eq!(
             synonyms(&config, "log.retention.ms"),
             [
                 (Source::DynamicBroker, "log.retention.ms=1000000".into()),
-                (Source::DynamicDefaultBroker, "log.retention.ms=2000000".into()),
+                (
+                    Source::DynamicDefaultBroker,
+                    "log.retention.ms=2000000".into()
+                ),
                 (Source::Default, "log.retention.hours=168".into()),
             ]
         );
@@ -448,15 +520,25 @@ mod tests {
         assert_eq!(
             synonyms(&config, "message.max.bytes"),
             [
-                (Source::DynamicDefaultBroker, "message.max.bytes=3000000".into()),
+                (
+                    Source::DynamicDefaultBroker,
+                    "message.max.bytes=3000000".into()
+                ),
                 (Source::Default, "message.max.bytes=1048588".into()),
             ]
         );
         assert_eq!(
             synonyms(&config, "broker.id"),
-            [(Source::StaticBroker, "broker.id=1".into()), (Source::Default, "broker.id=-1".into())]
+            [
+                (Source::StaticBroker, "broker.id=1".into()),
+                (Source::Default, "broker.id=-1".into())
+            ]
         );
-        let shared: Vec<String> = config.shared_entries().into_iter().map(|entry| entry.name).collect();
+        let shared: Vec<String> = config
+            .shared_entries()
+            .into_iter()
+            .map(|entry| entry.name)
+            .collect();
         assert_eq!(shared, ["log.retention.ms", "message.max.bytes"]);
     }
 
@@ -465,13 +547,17 @@ mod tests {
         let check = |configs: &[(&str, &str)]| {
             BrokerConfig::check_dynamic(&map(configs)).map_err(|error| error.to_string())
         };
-        assert_eq!(check(&[("log.retention.ms", "5"), ("no.such.thing", "1")]), Ok(()));
+        assert_eq!(
+            check(&[("log.retention.ms", "5"), ("no.such.thing", "1")]),
+            Ok(())
+        );
         let refused = |text: &str| Err(text.to_owned());
         for name in ["auto.create.topics.enable", "log.retention.hours"] {
             let message = format!("Cannot update these configs dynamically: [{name}]");
             assert_eq!(check(&[(name, "5")]), refused(&message));
         }
-        let message = "Invalid value -1 for configuration message.max.bytes: Value must be at least 0";
+        let message =
+            "Invalid value -1 for configuration message.max.bytes: Value must be at least 0";
         assert_eq!(check(&[("message.max.bytes", "-1")]), refused(message));
     }
 
@@ -480,7 +566,14 @@ mod tests {
         let mut config = config();
         config.set("broker.rack", "north").unwrap();
         assert_eq!(config.rack.as_deref(), Some("north"));
-        let entry = config.entries().into_iter().find(|entry| entry.name == "broker.rack").unwrap();
-        assert_eq!((entry.value.as_deref(), entry.source()), (Some("north"), Source::StaticBroker));
+        let entry = config
+            .entries()
+            .into_iter()
+            .find(|entry| entry.name == "broker.rack")
+            .unwrap();
+        assert_eq!(
+            (entry.value.as_deref(), entry.source()),
+            (Some("north"), Source::StaticBroker)
+        );
     }
 }

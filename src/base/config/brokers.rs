@@ -6,12 +6,19 @@ use super::topics::{CLEANUP_POLICY, CODECS, TIMESTAMP_TYPES};
 use super::{Kind, Row};
 
 pub(super) fn row(name: &str) -> Option<&'static Row> {
-    BROKER.binary_search_by(|row| row.name.cmp(name)).ok().and_then(|at| BROKER.get(at))
+    BROKER
+        .binary_search_by(|row| row.name.cmp(name))
+        .ok()
+        .and_then(|at| BROKER.get(at))
 }
 
 /// Configs that set the same value, for example in different units. The first one that is set counts.
 const FAMILIES: &[&[&str]] = &[
-    &["log.retention.ms", "log.retention.minutes", "log.retention.hours"],
+    &[
+        "log.retention.ms",
+        "log.retention.minutes",
+        "log.retention.hours",
+    ],
     &["log.roll.ms", "log.roll.hours"],
     &["log.roll.jitter.ms", "log.roll.jitter.hours"],
     &["log.flush.interval.ms", "log.flush.scheduler.interval.ms"],
@@ -26,7 +33,10 @@ pub(super) fn family(name: &'static str) -> Vec<&'static str> {
 pub(super) const FOREVER: &str = "9223372036854775807";
 pub(super) const DAY_MS: &str = "86400000";
 /// Kafka's bound, which is the largest array in Java.
-pub(super) const DECOMPRESSED_MAX: Kind = Kind::Int { min: 1, max: 2_147_483_639 };
+pub(super) const DECOMPRESSED_MAX: Kind = Kind::Int {
+    min: 1,
+    max: 2_147_483_639,
+};
 
 const MIGRATIONS: &[&str] = &["bidirectional", "disabled", "downgrade", "upgrade"];
 

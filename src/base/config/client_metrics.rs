@@ -30,18 +30,29 @@ pub(super) const CLIENT_METRICS: &[Row] = &[
 ];
 
 /// All configs of a subscription, sorted by name. `own` has the values that are set.
-pub fn client_metrics_entries(broker: &BrokerConfig, own: &SortedMap<String, String>) -> Vec<ConfigEntry> {
-    CLIENT_METRICS.iter().map(|row| entry(broker, row, own, Source::ClientMetrics)).collect()
+pub fn client_metrics_entries(
+    broker: &BrokerConfig,
+    own: &SortedMap<String, String>,
+) -> Vec<ConfigEntry> {
+    CLIENT_METRICS
+        .iter()
+        .map(|row| entry(broker, row, own, Source::ClientMetrics))
+        .collect()
 }
 
 /// Checks the configs of a subscription like Kafka's `ClientMetricsConfigs`, except the syntax of regular expressions.
 pub fn check_client_metrics(own: &SortedMap<String, String>) -> Result<(), ConfigError> {
     for (name, value) in own {
-        let row = CLIENT_METRICS.iter().find(|row| row.name == name).ok_or_else(|| {
-            ConfigError::Conflict { reason: format!("Unknown client metrics configuration: {name}") }
-        })?;
+        let row = CLIENT_METRICS
+            .iter()
+            .find(|row| row.name == name)
+            .ok_or_else(|| ConfigError::Conflict {
+                reason: format!("Unknown client metrics configuration: {name}"),
+            })?;
         let value = row.kind.normalize(name, value)?;
-        let is_interval = value.parse().is_ok_and(|ms: i32| (100..=3_600_000).contains(&ms));
+        let is_interval = value
+            .parse()
+            .is_ok_and(|ms: i32| (100..=3_600_000).contains(&ms));
         if name == INTERVAL && !is_interval {
             let reason = format!(
                 "Invalid value {value} for {INTERVAL}, interval must be between 100 and 3600000 (1 hour)"
@@ -55,7 +66,9 @@ pub fn check_client_metrics(own: &SortedMap<String, String>) -> Result<(), Confi
         if name == MATCH
             && let Some(wrong) = items(&value).into_iter().find(|item| !is_pattern(item))
         {
-            return Err(ConfigError::Pattern { pattern: wrong.to_owned() });
+            return Err(ConfigError::Pattern {
+                pattern: wrong.to_owned(),
+            });
         }
     }
     Ok(())

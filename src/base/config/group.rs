@@ -24,7 +24,11 @@ const RANGES: &[(&str, &str, &str)] = &[
         "group.share.min.heartbeat.interval.ms",
         "group.share.max.heartbeat.interval.ms",
     ),
-    ("share.session.timeout.ms", "group.share.min.session.timeout.ms", "group.share.max.session.timeout.ms"),
+    (
+        "share.session.timeout.ms",
+        "group.share.min.session.timeout.ms",
+        "group.share.max.session.timeout.ms",
+    ),
     (
         "share.record.lock.duration.ms",
         "group.share.min.record.lock.duration.ms",
@@ -34,7 +38,10 @@ const RANGES: &[(&str, &str, &str)] = &[
 
 /// Session timeouts, each with the heartbeat interval that must be shorter.
 const LONGER: &[(&str, &str)] = &[
-    ("consumer.session.timeout.ms", "consumer.heartbeat.interval.ms"),
+    (
+        "consumer.session.timeout.ms",
+        "consumer.heartbeat.interval.ms",
+    ),
     ("share.session.timeout.ms", "share.heartbeat.interval.ms"),
 ];
 
@@ -52,7 +59,10 @@ pub struct GroupConfig {
 impl GroupConfig {
     /// The configs of a group. `own`: the values set on it.
     pub fn new(broker: &BrokerConfig, own: &SortedMap<String, String>) -> Self {
-        Self { consumer: ConsumerGroupConfig::new(broker, own), share: ShareGroupConfig::new(broker, own) }
+        Self {
+            consumer: ConsumerGroupConfig::new(broker, own),
+            share: ShareGroupConfig::new(broker, own),
+        }
     }
 }
 
@@ -110,7 +120,9 @@ impl DeadLetterConfig {
 }
 
 fn value(broker: &BrokerConfig, own: &SortedMap<String, String>, name: &str) -> String {
-    row(name).and_then(|row| entry(broker, row, own, Source::Group).value).unwrap_or_default()
+    row(name)
+        .and_then(|row| entry(broker, row, own, Source::Group).value)
+        .unwrap_or_default()
 }
 
 impl ShareGroupConfig {
@@ -127,7 +139,9 @@ impl ShareGroupConfig {
             session_timeout: ms("share.session.timeout.ms"),
             heartbeat_interval: ms("share.heartbeat.interval.ms"),
             lock_duration: ms("share.record.lock.duration.ms"),
-            deliveries_max: number("share.delivery.count.limit").try_into().unwrap_or(i16::MAX),
+            deliveries_max: number("share.delivery.count.limit")
+                .try_into()
+                .unwrap_or(i16::MAX),
             locks_max: number("share.partition.max.record.locks"),
             start,
             read_committed: text("share.isolation.level") == "read_committed",
@@ -162,12 +176,20 @@ impl ConsumerGroupConfig {
 
 /// All group configs, ordered by name. `own`: the values set on the group.
 pub fn group_entries(broker: &BrokerConfig, own: &SortedMap<String, String>) -> Vec<ConfigEntry> {
-    GROUP.iter().map(|row| entry(broker, row, own, Source::Group)).collect()
+    GROUP
+        .iter()
+        .map(|row| entry(broker, row, own, Source::Group))
+        .collect()
 }
 
 /// The type of a group config, and its value if the group has none of its own.
 pub fn group_config_kind(broker: &BrokerConfig, name: &str) -> Option<(Kind, Option<String>)> {
-    row(name).map(|row| (row.kind, entry(broker, row, &SortedMap::new(), Source::Group).value))
+    row(name).map(|row| {
+        (
+            row.kind,
+            entry(broker, row, &SortedMap::new(), Source::Group).value,
+        )
+    })
 }
 
 /// Checks the configs to be set on a group, each by itself and in combination.
@@ -176,15 +198,23 @@ pub fn check_group_configs(
     own: &SortedMap<String, String>,
 ) -> Result<(), ConfigError> {
     for (name, value) in own {
-        let row = row(name).ok_or_else(|| ConfigError::Unknown { scope: "group", name: name.clone() })?;
+        let row = row(name).ok_or_else(|| ConfigError::Unknown {
+            scope: "group",
+            name: name.clone(),
+        })?;
         row.kind.normalize(name, value)?;
     }
     let number = |name: &str| -> i64 {
         let found = row(name).and_then(|row| entry(broker, row, own, Source::Group).value);
-        found.and_then(|value| value.parse().ok()).unwrap_or_default()
+        found
+            .and_then(|value| value.parse().ok())
+            .unwrap_or_default()
     };
     let limit = |name: &'static str| -> i64 {
-        broker.value(name).and_then(|value| value.parse().ok()).unwrap_or_default()
+        broker
+            .value(name)
+            .and_then(|value| value.parse().ok())
+            .unwrap_or_default()
     };
     for (name, min, max) in RANGES {
         let (min, max) = (limit(min), limit(max));
@@ -195,7 +225,9 @@ pub fn check_group_configs(
     }
     for (longer, shorter) in LONGER {
         if number(longer) <= number(shorter) {
-            return Err(ConfigError::Conflict { reason: format!("{longer} must be greater than {shorter}") });
+            return Err(ConfigError::Conflict {
+                reason: format!("{longer} must be greater than {shorter}"),
+            });
         }
     }
     if value(broker, own, DEAD_LETTER_TOPIC).starts_with("__") {
@@ -221,7 +253,10 @@ mod tests {
         assert_eq!(start("earliest"), ShareStart::Earliest);
         assert_eq!(start("latest"), ShareStart::Latest);
         let ms = ((24 + 2) * 3600 + 3 * 60) * 1000 + 4500;
-        assert_eq!(start("by_duration:P1DT2H3M4.5S"), ShareStart::Since(Duration::from_millis(ms)));
+        assert_eq!(
+            start("by_duration:P1DT2H3M4.5S"),
+            ShareStart::Since(Duration::from_millis(ms))
+        );
     }
 
     /// The expected results are those of Apache Kafka 4.4.0.
@@ -246,7 +281,10 @@ mod tests {
             check("session.timeout.ms", "5000"),
             refused("Unknown group config name: session.timeout.ms")
         );
-        assert_eq!(check("errors.deadletterqueue.topic.name", "dlq.orders"), Ok(()));
+        assert_eq!(
+            check("errors.deadletterqueue.topic.name", "dlq.orders"),
+            Ok(())
+        );
         assert_eq!(
             check("errors.deadletterqueue.topic.name", "__orders"),
             refused("errors.deadletterqueue.topic.name: DLQ topic name must not start with '__'")

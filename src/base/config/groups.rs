@@ -7,7 +7,10 @@ use super::{Kind, Row};
 const ISOLATION_LEVELS: &[&str] = &["read_committed", "read_uncommitted"];
 
 pub(super) fn row(name: &str) -> Option<&'static Row> {
-    GROUP.binary_search_by(|row| row.name.cmp(name)).ok().and_then(|at| GROUP.get(at))
+    GROUP
+        .binary_search_by(|row| row.name.cmp(name))
+        .ok()
+        .and_then(|at| GROUP.get(at))
 }
 
 #[rustfmt::skip] // A table: the documentation of each row has its own line.

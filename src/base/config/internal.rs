@@ -78,8 +78,14 @@ pub const TRANSACTIONS_TOPIC: &InternalTopic = &InternalTopic {
     configs: &[
         ("cleanup.policy", Value::Is("compact")),
         ("compression.type", Value::Is("uncompressed")),
-        ("min.insync.replicas", Value::Of("transaction.state.log.min.isr")),
-        ("segment.bytes", Value::Of("transaction.state.log.segment.bytes")),
+        (
+            "min.insync.replicas",
+            Value::Of("transaction.state.log.min.isr"),
+        ),
+        (
+            "segment.bytes",
+            Value::Of("transaction.state.log.segment.bytes"),
+        ),
         ("unclean.leader.election.enable", Value::Is("false")),
     ],
 };
@@ -95,8 +101,14 @@ pub const SHARES_TOPIC: &InternalTopic = &InternalTopic {
         // deletes obsolete records, and the policy is `delete`.
         ("cleanup.policy", Value::Is("compact")),
         ("compression.type", Value::Is("producer")),
-        ("min.insync.replicas", Value::Of("share.coordinator.state.topic.min.isr")),
-        ("segment.bytes", Value::Of("share.coordinator.state.topic.segment.bytes")),
+        (
+            "min.insync.replicas",
+            Value::Of("share.coordinator.state.topic.min.isr"),
+        ),
+        (
+            "segment.bytes",
+            Value::Of("share.coordinator.state.topic.segment.bytes"),
+        ),
     ],
 };
 
@@ -106,7 +118,10 @@ pub const INTERNAL_TOPICS: &[&InternalTopic] = &[OFFSETS_TOPIC, TRANSACTIONS_TOP
 impl InternalTopic {
     /// The internal topic of this name.
     pub fn named(name: &str) -> Option<&'static InternalTopic> {
-        INTERNAL_TOPICS.iter().copied().find(|topic| topic.name == name)
+        INTERNAL_TOPICS
+            .iter()
+            .copied()
+            .find(|topic| topic.name == name)
     }
 
     /// The arguments with which `broker` creates the topic.
@@ -136,9 +151,20 @@ mod tests {
             let broker = BrokerConfig::new(profile, BrokerId(1), vec![BrokerId(1)]);
             for topic in INTERNAL_TOPICS {
                 let creation = topic.creation(&broker);
-                assert!(creation.partitions > 0 && creation.replication_factor == 3, "{creation:?}");
-                let own = creation.configs.into_iter().map(|(name, value)| (name.to_owned(), value));
-                assert_eq!(check_topic_configs(&broker, &own.collect()), Ok(()), "{}", topic.name);
+                assert!(
+                    creation.partitions > 0 && creation.replication_factor == 3,
+                    "{creation:?}"
+                );
+                let own = creation
+                    .configs
+                    .into_iter()
+                    .map(|(name, value)| (name.to_owned(), value));
+                assert_eq!(
+                    check_topic_configs(&broker, &own.collect()),
+                    Ok(()),
+                    "{}",
+                    topic.name
+                );
                 assert_eq!(InternalTopic::named(topic.name), Some(*topic));
             }
         }

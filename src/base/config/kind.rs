@@ -63,11 +63,12 @@ impl Kind {
     /// Normalizes a value: removes surrounding spaces, turns `TRUE` into `true`, removes spaces and repetitions from a
     /// list. The error has Kafka's text about valid values.
     pub fn normalize(self, name: &str, value: &str) -> Result<String, ConfigError> {
-        self.check(name, value).map_err(|(value, want)| ConfigError::Invalid {
-            name: name.to_owned(),
-            value: value.to_owned(),
-            want: want.text,
-        })
+        self.check(name, value)
+            .map_err(|(value, want)| ConfigError::Invalid {
+                name: name.to_owned(),
+                value: value.to_owned(),
+                want: want.text,
+            })
     }
 
     /// The normal form, or the invalid part of the value with what is wanted instead.
@@ -77,7 +78,10 @@ impl Kind {
         match self {
             Kind::Bool => match trimmed.to_ascii_lowercase().as_str() {
                 word @ ("true" | "false") => Ok(word.to_owned()),
-                _ => refuse(coded!("notBoolean", "Expected value to be either true or false")),
+                _ => refuse(coded!(
+                    "notBoolean",
+                    "Expected value to be either true or false"
+                )),
             },
             Kind::Int { min, max } => match trimmed.parse::<i32>() {
                 Ok(number) => bounded(number, min, max, i32::MAX).map_err(|want| (value, want)),
@@ -99,7 +103,10 @@ impl Kind {
             },
             Kind::GzipLevel => match trimmed.parse::<i32>() {
                 Ok(level) if level == -1 || (1..=9).contains(&level) => Ok(level.to_string()),
-                Ok(_) => refuse(coded!("notGzipLevel", "Value must be between 1 and 9 or equal to -1")),
+                Ok(_) => refuse(coded!(
+                    "notGzipLevel",
+                    "Value must be between 1 and 9 or equal to -1"
+                )),
                 Err(_) => refuse(not_whole("INT")),
             },
             Kind::Text => Ok(trimmed.to_owned()),
@@ -171,7 +178,11 @@ fn too_high(max: &dyn std::fmt::Display) -> Coded {
 /// The items of a list, without spaces and repetitions.
 pub(super) fn items(value: &str) -> Vec<&str> {
     let mut items: Vec<&str> = Vec::new();
-    for item in value.split(',').map(str::trim).filter(|item| !item.is_empty()) {
+    for item in value
+        .split(',')
+        .map(str::trim)
+        .filter(|item| !item.is_empty())
+    {
         if !items.contains(&item) {
             items.push(item);
         }
@@ -181,10 +192,17 @@ pub(super) fn items(value: &str) -> Vec<&str> {
 
 /// Reads a number like `0.25`, `-1` or `25e-2`, but not `NaN` or `inf`.
 pub(super) fn decimal(text: &str) -> Option<f64> {
-    text.parse().ok().filter(|_| text.contains(|letter: char| letter.is_ascii_digit()))
+    text.parse()
+        .ok()
+        .filter(|_| text.contains(|letter: char| letter.is_ascii_digit()))
 }
 
-fn bounded<N: PartialOrd + std::fmt::Display>(number: N, min: N, max: N, widest: N) -> Result<String, Coded> {
+fn bounded<N: PartialOrd + std::fmt::Display>(
+    number: N,
+    min: N,
+    max: N,
+    widest: N,
+) -> Result<String, Coded> {
     if number < min {
         return Err(too_low(&min));
     }
@@ -195,12 +213,17 @@ fn bounded<N: PartialOrd + std::fmt::Display>(number: N, min: N, max: N, widest:
 }
 
 fn one_of(words: &[&str]) -> Coded {
-    coded!("notWord", "String must be one of: {words}", words = words.join(", "))
+    coded!(
+        "notWord",
+        "String must be one of: {words}",
+        words = words.join(", ")
+    )
 }
 
 fn is_replica(item: &str) -> bool {
     let number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    item.split_once(':').is_some_and(|(partition, broker)| number(partition) && number(broker))
+    item.split_once(':')
+        .is_some_and(|(partition, broker)| number(partition) && number(broker))
 }
 
 fn is_offset_reset(value: &str) -> bool {
@@ -233,7 +256,9 @@ pub(super) fn duration_of(value: &str) -> Option<Duration> {
 
 /// True for a positive ISO 8601 duration of days, hours, minutes and seconds: `P1DT2H3M4.5S`.
 fn is_duration(text: &str) -> bool {
-    let Some(rest) = text.strip_prefix('P') else { return false };
+    let Some(rest) = text.strip_prefix('P') else {
+        return false;
+    };
     let (days, time) = match rest.split_once('T') {
         Some((days, time)) => (days, Some(time)),
         None => (rest, None),
@@ -247,10 +272,16 @@ fn is_duration(text: &str) -> bool {
 /// True if `text` is numbers, each followed by one of `units`, in the order of `units`.
 fn in_units(mut text: &str, mut units: &str) -> bool {
     while !text.is_empty() {
-        let digits = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
+        let digits = text
+            .find(|c: char| !c.is_ascii_digit() && c != '.')
+            .unwrap_or(text.len());
         let (number, rest) = text.split_at(digits);
-        let Some(unit) = rest.chars().next() else { return false };
-        let Some(at) = units.find(unit) else { return false };
+        let Some(unit) = rest.chars().next() else {
+            return false;
+        };
+        let Some(at) = units.find(unit) else {
+            return false;
+        };
         let fraction = unit == 'S' && decimal(number).is_some();
         if !fraction && number.parse::<u64>().is_err() {
             return false;
@@ -272,8 +303,9 @@ mod tests {
     #[test]
     fn only_numbers_are_decimals() {
         assert_eq!(decimal("-25e-2"), Some(-0.25));
-        for wrong in ["", ".", "-", "e1", "1e", "1.-5", "1.+5", "0x1", "1,5", "1.5.5", "NaN", "inf", "0.5é"]
-        {
+        for wrong in [
+            "", ".", "-", "e1", "1e", "1.-5", "1.+5", "0x1", "1,5", "1.5.5", "NaN", "inf", "0.5é",
+        ] {
             assert_eq!(decimal(wrong), None, "{wrong}");
         }
     }
@@ -291,28 +323,56 @@ mod tests {
         assert_eq!(kept(policy, "delete,delete"), "delete");
         assert_eq!(kept(Kind::Replicas, "0:1,1:2"), "0:1,1:2");
         assert_eq!(kept(Kind::Replicas, "*"), "*");
-        assert_eq!(kept(Kind::OffsetReset, "by_duration:P1DT2H3M4.5S"), "by_duration:P1DT2H3M4.5S");
-        let invalid = |value: &str, want: &str| format!("Invalid value {value} for configuration c: {want}");
+        assert_eq!(
+            kept(Kind::OffsetReset, "by_duration:P1DT2H3M4.5S"),
+            "by_duration:P1DT2H3M4.5S"
+        );
+        let invalid =
+            |value: &str, want: &str| format!("Invalid value {value} for configuration c: {want}");
         for (kind, value, want) in [
             (long_from(-1), "-2", "Value must be at least -1"),
             (long_from(-1), "abc", "Not a number of type LONG"),
             (long_from(-1), "", "Not a number of type LONG"),
             (int_from(0), "5000000000", "Not a number of type INT"),
             (Kind::Ratio, "1.5", "Value must be no more than 1"),
-            (Kind::Bool, "yes", "Expected value to be either true or false"),
-            (Kind::GzipLevel, "0", "Value must be between 1 and 9 or equal to -1"),
-            (Kind::Word(&["CreateTime"]), "createtime", "String must be one of: CreateTime"),
-            (Kind::Int { min: 1, max: 17 }, "18", "Value must be no more than 17"),
+            (
+                Kind::Bool,
+                "yes",
+                "Expected value to be either true or false",
+            ),
+            (
+                Kind::GzipLevel,
+                "0",
+                "Value must be between 1 and 9 or equal to -1",
+            ),
+            (
+                Kind::Word(&["CreateTime"]),
+                "createtime",
+                "String must be one of: CreateTime",
+            ),
+            (
+                Kind::Int { min: 1, max: 17 },
+                "18",
+                "Value must be no more than 17",
+            ),
         ] {
             assert_eq!(refused(kind, value), invalid(value, want));
         }
-        assert_eq!(refused(policy, "delete,keep"), invalid("keep", "String must be one of: compact, delete"));
+        assert_eq!(
+            refused(policy, "delete,keep"),
+            invalid("keep", "String must be one of: compact, delete")
+        );
         for wrong in ["x", "0:", ":1", "0:1,*", "0:-1"] {
             assert!(Kind::Replicas.normalize("c", wrong).is_err(), "{wrong}");
         }
-        for wrong in
-            ["Earliest", "by_duration:", "by_duration:P", "by_duration:PT", "by_duration:PT1M1H", "5"]
-        {
+        for wrong in [
+            "Earliest",
+            "by_duration:",
+            "by_duration:P",
+            "by_duration:PT",
+            "by_duration:PT1M1H",
+            "5",
+        ] {
             assert!(Kind::OffsetReset.normalize("c", wrong).is_err(), "{wrong}");
         }
     }

@@ -30,8 +30,8 @@ use crate::coded::Coded;
 pub use broker::{BrokerConfig, use_kafka_3_defaults};
 pub use client_metrics::{check_client_metrics, client_metrics_entries};
 pub use group::{
-    ConsumerGroupConfig, DeadLetterConfig, GroupConfig, ShareGroupConfig, ShareStart, check_group_configs,
-    group_config_kind, group_entries,
+    ConsumerGroupConfig, DeadLetterConfig, GroupConfig, ShareGroupConfig, ShareStart,
+    check_group_configs, group_config_kind, group_entries,
 };
 pub use internal::{
     Creation, INTERNAL_TOPICS, InternalTopic, KeyType, METADATA_TOPIC, OFFSETS_TOPIC, SHARES_TOPIC,
@@ -40,7 +40,8 @@ pub use internal::{
 pub use kind::Kind;
 pub use row::{ConfigEntry, Row, Source, Synonym};
 pub use topic::{
-    BATCH_BYTES_MAX, TopicConfig, check_topic_configs, topic_config_kind, topic_entries, topic_value,
+    BATCH_BYTES_MAX, TopicConfig, check_topic_configs, topic_config_kind, topic_entries,
+    topic_value,
 };
 
 /// A set of defaults.
@@ -95,11 +96,20 @@ impl ConfigError {
                 coded!("unknownConfig", "Unknown config name: {name}", name)
             }
             ConfigError::Unknown { scope, name } => {
-                coded!("unknownConfig", "Unknown {scope} config name: {name}", scope, name)
+                coded!(
+                    "unknownConfig",
+                    "Unknown {scope} config name: {name}",
+                    scope,
+                    name
+                )
             }
             ConfigError::Invalid { name, value, want } => invalid(name, value, Coded::other(want)),
             ConfigError::ReadOnly { name } => {
-                coded!("fixedConfig", "Cannot update these configs dynamically: [{name}]", name)
+                coded!(
+                    "fixedConfig",
+                    "Cannot update these configs dynamically: [{name}]",
+                    name
+                )
             }
             ConfigError::Pattern { pattern } => {
                 Coded::other(format!("Illegal client matching pattern: {pattern}"))
@@ -116,18 +126,42 @@ impl std::fmt::Display for ConfigError {
 }
 
 fn invalid(name: &str, value: &str, want: Coded) -> Coded {
-    coded!("invalidConfig", "Invalid value {value} for configuration {name}", name, value).because(want)
+    coded!(
+        "invalidConfig",
+        "Invalid value {value} for configuration {name}",
+        name,
+        value
+    )
+    .because(want)
 }
 
 /// Each refusal that a broker may give for this one config, in any scope. Kafka's wire carries only the sentence, so a
 /// client finds the code by making the same checks.
 pub fn refusals_of(name: &str, value: &str) -> Vec<Coded> {
-    let mut refusals = vec![ConfigError::ReadOnly { name: name.to_owned() }.coded()];
-    for (scope, row) in [("topic", topics::row(name)), ("group", groups::row(name)), ("", brokers::row(name))]
-    {
+    let mut refusals = vec![
+        ConfigError::ReadOnly {
+            name: name.to_owned(),
+        }
+        .coded(),
+    ];
+    for (scope, row) in [
+        ("topic", topics::row(name)),
+        ("group", groups::row(name)),
+        ("", brokers::row(name)),
+    ] {
         refusals.extend(match row {
-            Some(row) => row.kind.check(name, value).err().map(|(value, want)| invalid(name, value, want)),
-            None => Some(ConfigError::Unknown { scope, name: name.to_owned() }.coded()),
+            Some(row) => row
+                .kind
+                .check(name, value)
+                .err()
+                .map(|(value, want)| invalid(name, value, want)),
+            None => Some(
+                ConfigError::Unknown {
+                    scope,
+                    name: name.to_owned(),
+                }
+                .coded(),
+            ),
         });
     }
     refusals
@@ -139,13 +173,25 @@ mod tests {
 
     #[test]
     fn every_row_is_documented_and_every_default_is_a_value_its_config_may_have() {
-        for table in [brokers::BROKER, topics::TOPIC, groups::GROUP, client_metrics::CLIENT_METRICS] {
+        for table in [
+            brokers::BROKER,
+            topics::TOPIC,
+            groups::GROUP,
+            client_metrics::CLIENT_METRICS,
+        ] {
             assert!(table.is_sorted_by_key(|row| row.name), "by name, each once");
             for row in table {
                 assert!(row.doc.ends_with('.'), "{}", row.name);
                 for profile in [Profile::Kafka, Profile::Lab] {
-                    let Some(default) = row.default(profile) else { continue };
-                    assert_eq!(row.kind.normalize(row.name, default).as_deref(), Ok(default), "{}", row.name);
+                    let Some(default) = row.default(profile) else {
+                        continue;
+                    };
+                    assert_eq!(
+                        row.kind.normalize(row.name, default).as_deref(),
+                        Ok(default),
+                        "{}",
+                        row.name
+                    );
                 }
             }
         }
@@ -157,11 +203,19 @@ mod tests {
         for row in topics::TOPIC.iter().chain(groups::GROUP) {
             for (name, factor) in row.broker {
                 let found = brokers::row(name).unwrap_or_else(|| panic!("{}: {name}", row.name));
-                assert!(*factor != 1 || found.kind.wire_type() == row.kind.wire_type(), "{name}");
+                assert!(
+                    *factor != 1 || found.kind.wire_type() == row.kind.wire_type(),
+                    "{name}"
+                );
             }
             // The documentation has the row's own default, so a topic must inherit the same value.
             if !row.broker.is_empty() {
-                assert_eq!(broker.inherited(row).as_deref(), row.default(Profile::Kafka), "{}", row.name);
+                assert_eq!(
+                    broker.inherited(row).as_deref(),
+                    row.default(Profile::Kafka),
+                    "{}",
+                    row.name
+                );
             }
         }
     }

@@ -22,23 +22,48 @@ pub struct Row {
 
 impl Row {
     /// A config with the same default in both profiles.
-    pub(super) const fn new(name: &'static str, kind: Kind, default: &'static str, doc: &'static str) -> Row {
-        Row { name, kind, doc, defaults: [Some(default), Some(default)], dynamic: false, broker: &[] }
+    pub(super) const fn new(
+        name: &'static str,
+        kind: Kind,
+        default: &'static str,
+        doc: &'static str,
+    ) -> Row {
+        Row {
+            name,
+            kind,
+            doc,
+            defaults: [Some(default), Some(default)],
+            dynamic: false,
+            broker: &[],
+        }
     }
 
     /// A config that has no value by default.
     pub(super) const fn unset(name: &'static str, kind: Kind, doc: &'static str) -> Row {
-        Row { name, kind, doc, defaults: [None, None], dynamic: false, broker: &[] }
+        Row {
+            name,
+            kind,
+            doc,
+            defaults: [None, None],
+            dynamic: false,
+            broker: &[],
+        }
     }
 
     /// Sets the default of the profile `lab`.
     pub(super) const fn lab(self, default: &'static str) -> Row {
-        Row { defaults: [self.defaults[0], Some(default)], ..self }
+        Row {
+            defaults: [self.defaults[0], Some(default)],
+            ..self
+        }
     }
 
     /// Makes the config changeable while the broker runs.
     pub(super) const fn dynamic(self) -> Row {
-        Row { dynamic: true, ..self }
+        Row {
+            dynamic: true,
+            ..self
+        }
     }
 
     /// Inherits the default from these broker configs.
@@ -105,6 +130,8 @@ pub struct ConfigEntry {
 impl ConfigEntry {
     /// The source of the current value.
     pub fn source(&self) -> Source {
-        self.synonyms.first().map_or(Source::Default, |synonym| synonym.source)
+        self.synonyms
+            .first()
+            .map_or(Source::Default, |synonym| synonym.source)
     }
 }

@@ -64,7 +64,9 @@ impl TopicConfig {
         let policy = |wanted: &str| policies.split(',').any(|policy| policy == wanted);
         let ratio = decimal(&word("min.cleanable.dirty.ratio")).unwrap_or(0.5);
         let lag_max = number("max.compaction.lag.ms");
-        let max_message_bytes = number("max.message.bytes").unsigned_abs().min(BATCH_BYTES_MAX as u64);
+        let max_message_bytes = number("max.message.bytes")
+            .unsigned_abs()
+            .min(BATCH_BYTES_MAX as u64);
         // A batch must fit into a segment. Kafka's default of 1 GiB has room for any; the default here is smaller.
         let is_chosen = own.contains_key("segment.bytes") || broker.is_chosen("log.segment.bytes");
         let segment_bytes_min = if is_chosen { 0 } else { max_message_bytes };
@@ -73,12 +75,19 @@ impl TopicConfig {
             delete: policy("delete"),
             compact: policy("compact"),
             min_cleanable_dirty_permille: (ratio * 1000.0) as u32,
-            min_compaction_lag: Duration::from_millis(number("min.compaction.lag.ms").unsigned_abs()),
-            max_compaction_lag: (lag_max < i64::MAX).then(|| Duration::from_millis(lag_max.unsigned_abs())),
+            min_compaction_lag: Duration::from_millis(
+                number("min.compaction.lag.ms").unsigned_abs(),
+            ),
+            max_compaction_lag: (lag_max < i64::MAX)
+                .then(|| Duration::from_millis(lag_max.unsigned_abs())),
             delete_retention: Duration::from_millis(number("delete.retention.ms").unsigned_abs()),
-            retention: u64::try_from(number("retention.ms")).ok().map(Duration::from_millis),
+            retention: u64::try_from(number("retention.ms"))
+                .ok()
+                .map(Duration::from_millis),
             retention_bytes: u64::try_from(number("retention.bytes")).ok(),
-            segment_bytes: number("segment.bytes").unsigned_abs().max(segment_bytes_min),
+            segment_bytes: number("segment.bytes")
+                .unsigned_abs()
+                .max(segment_bytes_min),
             segment: Duration::from_millis(number("segment.ms").unsigned_abs()),
             max_message_bytes: max_message_bytes as usize,
             min_insync_replicas: number("min.insync.replicas").unsigned_abs() as usize,
@@ -96,7 +105,8 @@ impl TopicConfig {
 pub fn topic_value(broker: &BrokerConfig, name: &str, own: Option<&str>) -> String {
     let row = row(name);
     let own = own.and_then(|own| row?.kind.normalize(name, own).ok());
-    own.or_else(|| row.and_then(|row| default(broker, row))).unwrap_or_default()
+    own.or_else(|| row.and_then(|row| default(broker, row)))
+        .unwrap_or_default()
 }
 
 fn default(broker: &BrokerConfig, row: &Row) -> Option<String> {
@@ -106,7 +116,10 @@ fn default(broker: &BrokerConfig, row: &Row) -> Option<String> {
 
 /// All topic configs, ordered by name. `own`: the values set on the topic.
 pub fn topic_entries(broker: &BrokerConfig, own: &SortedMap<String, String>) -> Vec<ConfigEntry> {
-    TOPIC.iter().map(|row| entry(broker, row, own, Source::Topic)).collect()
+    TOPIC
+        .iter()
+        .map(|row| entry(broker, row, own, Source::Topic))
+        .collect()
 }
 
 /// A topic's or group's config, with all places where it is set.
@@ -116,17 +129,30 @@ pub(super) fn entry(
     own: &SortedMap<String, String>,
     source: Source,
 ) -> ConfigEntry {
-    let own = own.get(row.name).and_then(|own| row.kind.normalize(row.name, own).ok());
+    let own = own
+        .get(row.name)
+        .and_then(|own| row.kind.normalize(row.name, own).ok());
     let mut synonyms = match (row.broker.first(), source, row.default(broker.profile())) {
         (Some((name, _)), ..) => broker.synonyms(name),
         // If no broker config sets the default, Kafka lists it for a group config, but not for a topic config.
         (None, Source::Group, Some(value)) => {
-            vec![Synonym { name: row.name.to_owned(), value: value.to_owned(), source: Source::Default }]
+            vec![Synonym {
+                name: row.name.to_owned(),
+                value: value.to_owned(),
+                source: Source::Default,
+            }]
         }
         _ => Vec::new(),
     };
     if let Some(own) = &own {
-        synonyms.insert(0, Synonym { name: row.name.to_owned(), value: own.clone(), source });
+        synonyms.insert(
+            0,
+            Synonym {
+                name: row.name.to_owned(),
+                value: own.clone(),
+                source,
+            },
+        );
     }
     ConfigEntry {
         name: row.name.to_owned(),
@@ -149,23 +175,36 @@ pub fn check_topic_configs(
     own: &SortedMap<String, String>,
 ) -> Result<(), ConfigError> {
     for (name, value) in own {
-        let row = row(name).ok_or_else(|| ConfigError::Unknown { scope: "topic", name: name.clone() })?;
+        let row = row(name).ok_or_else(|| ConfigError::Unknown {
+            scope: "topic",
+            name: name.clone(),
+        })?;
         row.kind.normalize(name, value)?;
     }
     let number = |name: &str| -> i64 {
-        topic_value(broker, name, own.get(name).map(String::as_str)).parse().unwrap_or_default()
+        topic_value(broker, name, own.get(name).map(String::as_str))
+            .parse()
+            .unwrap_or_default()
     };
-    let (min, max) = (number("min.compaction.lag.ms"), number("max.compaction.lag.ms"));
+    let (min, max) = (
+        number("min.compaction.lag.ms"),
+        number("max.compaction.lag.ms"),
+    );
     if min > max {
         let reason = format!(
             "conflict topic config setting min.compaction.lag.ms ({min}) > max.compaction.lag.ms ({max})"
         );
         return Err(ConfigError::Conflict { reason });
     }
-    if own.get("remote.storage.enable").is_some_and(|value| value.trim().eq_ignore_ascii_case("true")) {
+    if own
+        .get("remote.storage.enable")
+        .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+    {
         let reason = "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote \
                       log storage.";
-        return Err(ConfigError::Conflict { reason: reason.to_owned() });
+        return Err(ConfigError::Conflict {
+            reason: reason.to_owned(),
+        });
     }
     Ok(())
 }
@@ -181,7 +220,10 @@ mod tests {
     }
 
     fn map(configs: &[(&str, &str)]) -> SortedMap<String, String> {
-        configs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
+        configs
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+            .collect()
     }
 
     fn check(configs: &[(&str, &str)]) -> Result<(), String> {
@@ -191,7 +233,10 @@ mod tests {
     #[test]
     fn a_topics_codec_is_one_word() {
         let config = broker();
-        assert_eq!(TopicConfig::resolve(&config, &SortedMap::new()).compression, None);
+        assert_eq!(
+            TopicConfig::resolve(&config, &SortedMap::new()).compression,
+            None
+        );
         for codec in Compression::ALL {
             let own = map(&[("compression.type", &codec.to_string())]);
             check_topic_configs(&config, &own).unwrap();
@@ -206,7 +251,10 @@ mod tests {
     fn a_topics_own_value_comes_before_its_brokers() {
         let mut config = broker();
         config.set("min.insync.replicas", "2").unwrap();
-        assert_eq!(TopicConfig::resolve(&config, &SortedMap::new()).min_insync_replicas, 2);
+        assert_eq!(
+            TopicConfig::resolve(&config, &SortedMap::new()).min_insync_replicas,
+            2
+        );
         let own = map(&[("min.insync.replicas", "3")]);
         assert_eq!(TopicConfig::resolve(&config, &own).min_insync_replicas, 3);
     }
@@ -215,14 +263,28 @@ mod tests {
     fn a_topic_inherits_times_in_any_unit() {
         let retention = |configs: &[(&str, &str)]| {
             let mut config = broker();
-            configs.iter().for_each(|(name, value)| config.set(name, value).unwrap());
+            configs
+                .iter()
+                .for_each(|(name, value)| config.set(name, value).unwrap());
             TopicConfig::resolve(&config, &SortedMap::new()).retention
         };
         let hours = |hours: u64| Some(Duration::from_secs(hours * 3600));
         assert_eq!(retention(&[]), hours(168));
         assert_eq!(retention(&[("log.retention.hours", "2")]), hours(2));
-        assert_eq!(retention(&[("log.retention.hours", "2"), ("log.retention.minutes", "60")]), hours(1));
-        assert_eq!(retention(&[("log.retention.minutes", "60"), ("log.retention.ms", "7200000")]), hours(2));
+        assert_eq!(
+            retention(&[
+                ("log.retention.hours", "2"),
+                ("log.retention.minutes", "60")
+            ]),
+            hours(1)
+        );
+        assert_eq!(
+            retention(&[
+                ("log.retention.minutes", "60"),
+                ("log.retention.ms", "7200000")
+            ]),
+            hours(2)
+        );
         assert_eq!(retention(&[("log.retention.hours", "-1")]), None);
     }
 
@@ -238,17 +300,28 @@ mod tests {
         for fine in [
             vec![("retention.bytes", "-5")],
             vec![("local.retention.ms", "700000000")],
-            vec![("min.compaction.lag.ms", "5"), ("max.compaction.lag.ms", "5")],
+            vec![
+                ("min.compaction.lag.ms", "5"),
+                ("max.compaction.lag.ms", "5"),
+            ],
             vec![("max.message.bytes", " 2000000 ")],
         ] {
             assert_eq!(check(&fine), Ok(()), "{fine:?}");
         }
         let refused = |text: &str| Err(text.to_owned());
         assert_eq!(
-            check(&[("min.compaction.lag.ms", "10"), ("max.compaction.lag.ms", "5")]),
-            refused("conflict topic config setting min.compaction.lag.ms (10) > max.compaction.lag.ms (5)")
+            check(&[
+                ("min.compaction.lag.ms", "10"),
+                ("max.compaction.lag.ms", "5")
+            ]),
+            refused(
+                "conflict topic config setting min.compaction.lag.ms (10) > max.compaction.lag.ms (5)"
+            )
         );
-        assert_eq!(check(&[("no.such", "1")]), refused("Unknown topic config name: no.such"));
+        assert_eq!(
+            check(&[("no.such", "1")]),
+            refused("Unknown topic config name: no.such")
+        );
         assert_eq!(
             check(&[("remote.storage.enable", "true")]),
             refused(
@@ -261,29 +334,68 @@ mod tests {
     #[test]
     fn a_topics_entries_have_the_sources_of_their_values() {
         let mut config = broker();
-        config.set_dynamic(map(&[("log.retention.ms", "1000000")]), map(&[("message.max.bytes", "3000000")]));
-        let own = map(&[("cleanup.policy", "delete"), ("unclean.leader.election.enable", "TRUE")]);
+        config.set_dynamic(
+            map(&[("log.retention.ms", "1000000")]),
+            map(&[("message.max.bytes", "3000000")]),
+        );
+        let own = map(&[
+            ("cleanup.policy", "delete"),
+            ("unclean.leader.election.enable", "TRUE"),
+        ]);
         let entries = topic_entries(&config, &own);
         let of = |name: &str| {
             let entry = entries.iter().find(|entry| entry.name == name).unwrap();
-            let told = |synonym: &Synonym| format!("{:?}:{}={}", synonym.source, synonym.name, synonym.value);
+            let told = |synonym: &Synonym| {
+                format!("{:?}:{}={}", synonym.source, synonym.name, synonym.value)
+            };
             let synonyms: Vec<String> = entry.synonyms.iter().map(told).collect();
             (entry.value.clone().unwrap(), entry.source(), synonyms)
         };
-        let list = |synonyms: &[&str]| synonyms.iter().map(|text| (*text).to_owned()).collect::<Vec<_>>();
-        let policy = list(&["Topic:cleanup.policy=delete", "Default:log.cleanup.policy=delete"]);
-        assert_eq!(of("cleanup.policy"), ("delete".into(), Source::Topic, policy));
+        let list = |synonyms: &[&str]| {
+            synonyms
+                .iter()
+                .map(|text| (*text).to_owned())
+                .collect::<Vec<_>>()
+        };
+        let policy = list(&[
+            "Topic:cleanup.policy=delete",
+            "Default:log.cleanup.policy=delete",
+        ]);
+        assert_eq!(
+            of("cleanup.policy"),
+            ("delete".into(), Source::Topic, policy)
+        );
         let unclean = list(&[
             "Topic:unclean.leader.election.enable=true",
             "Default:unclean.leader.election.enable=false",
         ]);
-        assert_eq!(of("unclean.leader.election.enable"), ("true".into(), Source::Topic, unclean));
-        let retention = list(&["DynamicBroker:log.retention.ms=1000000", "Default:log.retention.hours=168"]);
-        assert_eq!(of("retention.ms"), ("1000000".into(), Source::DynamicBroker, retention));
-        let bytes =
-            list(&["DynamicDefaultBroker:message.max.bytes=3000000", "Default:message.max.bytes=1048588"]);
-        assert_eq!(of("max.message.bytes"), ("3000000".into(), Source::DynamicDefaultBroker, bytes));
-        assert_eq!(of("segment.ms"), ("604800000".into(), Source::Default, list(&[])));
-        assert_eq!(of("leader.replication.throttled.replicas"), ("".into(), Source::Default, list(&[])));
+        assert_eq!(
+            of("unclean.leader.election.enable"),
+            ("true".into(), Source::Topic, unclean)
+        );
+        let retention = list(&[
+            "DynamicBroker:log.retention.ms=1000000",
+            "Default:log.retention.hours=168",
+        ]);
+        assert_eq!(
+            of("retention.ms"),
+            ("1000000".into(), Source::DynamicBroker, retention)
+        );
+        let bytes = list(&[
+            "DynamicDefaultBroker:message.max.bytes=3000000",
+            "Default:message.max.bytes=1048588",
+        ]);
+        assert_eq!(
+            of("max.message.bytes"),
+            ("3000000".into(), Source::DynamicDefaultBroker, bytes)
+        );
+        assert_eq!(
+            of("segment.ms"),
+            ("604800000".into(), Source::Default, list(&[]))
+        );
+        assert_eq!(
+            of("leader.replication.throttled.replicas"),
+            ("".into(), Source::Default, list(&[]))
+        );
     }
 }

@@ -14,7 +14,10 @@ const MINUTE: i64 = 60 * SECOND;
 const HOUR: i64 = 60 * MINUTE;
 
 pub(super) fn row(name: &str) -> Option<&'static Row> {
-    TOPIC.binary_search_by(|row| row.name.cmp(name)).ok().and_then(|at| TOPIC.get(at))
+    TOPIC
+        .binary_search_by(|row| row.name.cmp(name))
+        .ok()
+        .and_then(|at| TOPIC.get(at))
 }
 
 #[rustfmt::skip] // A table: the documentation of each row has its own line.

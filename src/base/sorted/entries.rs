@@ -11,11 +11,18 @@ pub struct Entries<Runs, Run> {
 
 impl<Runs, Run> Entries<Runs, Run> {
     pub(super) fn new(first: Run, between: Runs, last: Run, len: usize) -> Self {
-        Self { first, between, last, len }
+        Self {
+            first,
+            between,
+            last,
+            len,
+        }
     }
 }
 
-impl<Runs: Iterator<Item: IntoIterator<IntoIter = Run>>, Run: Iterator> Iterator for Entries<Runs, Run> {
+impl<Runs: Iterator<Item: IntoIterator<IntoIter = Run>>, Run: Iterator> Iterator
+    for Entries<Runs, Run>
+{
     type Item = Run::Item;
 
     fn next(&mut self) -> Option<Run::Item> {
@@ -24,7 +31,9 @@ impl<Runs: Iterator<Item: IntoIterator<IntoIter = Run>>, Run: Iterator> Iterator
             if let Some(entry) = self.first.next() {
                 return Some(entry);
             }
-            let Some(run) = self.between.next() else { return self.last.next() };
+            let Some(run) = self.between.next() else {
+                return self.last.next();
+            };
             self.first = run.into_iter();
         }
     }
@@ -45,7 +54,9 @@ where
             if let Some(entry) = self.last.next_back() {
                 return Some(entry);
             }
-            let Some(run) = self.between.next_back() else { return self.first.next_back() };
+            let Some(run) = self.between.next_back() else {
+                return self.first.next_back();
+            };
             self.last = run.into_iter();
         }
     }

@@ -123,7 +123,10 @@ fn a_long_list_is_sorted_with_few_comparisons() {
         comparisons.set(comparisons.get() + 1);
         a < b
     });
-    assert!(items.is_sorted() && comparisons.get() <= 14 << 14, "{comparisons:?}");
+    assert!(
+        items.is_sorted() && comparisons.get() <= 14 << 14,
+        "{comparisons:?}"
+    );
 }
 
 #[test]

@@ -35,8 +35,13 @@ impl JournalExport {
 
     /// Takes the next batches, and returns the offset after them.
     pub fn load(&mut self, batches: Vec<u8>, from: f64) -> Result<f64, String> {
-        load_batches(&mut self.export, &mut self.markers, &batches.into(), from as i64)
-            .map(|next| next as f64)
+        load_batches(
+            &mut self.export,
+            &mut self.markers,
+            &batches.into(),
+            from as i64,
+        )
+        .map(|next| next as f64)
     }
 
     /// Ends loading, and returns what was made in place of lost definitions.
@@ -79,9 +84,16 @@ impl JournalExport {
         user: Option<String>,
     ) -> Result<Vec<u8>, String> {
         let mut read = |at, length| Bytes::from(file.read(at as f64, length).unwrap_or_default());
-        let messages =
-            self.export.messages(queue as u64, MessageId(from as u64), &mut read).map_err(|why| why.0)?;
-        Ok(pack_messages(messages, is_delayed, Instant(now as u64), user.as_deref()))
+        let messages = self
+            .export
+            .messages(queue as u64, MessageId(from as u64), &mut read)
+            .map_err(|why| why.0)?;
+        Ok(pack_messages(
+            messages,
+            is_delayed,
+            Instant(now as u64),
+            user.as_deref(),
+        ))
     }
 
     /// True if one of these batches stands for records that damage has destroyed.

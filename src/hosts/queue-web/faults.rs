@@ -40,6 +40,7 @@ pub fn rule_of(given: &QueueFault) -> Rule {
         (None, None) => Effect::LoseResponse,
     };
     let mut rule = Rule::new(given.id(), api, effect, given.hits_left());
-    (rule.client_id, rule.queue, rule.exchange) = (given.client_id(), given.queue(), given.exchange());
+    (rule.client_id, rule.queue, rule.exchange) =
+        (given.client_id(), given.queue(), given.exchange());
     rule
 }

@@ -16,8 +16,8 @@ use tabmq_base::time::{Duration, Instant, Skewed};
 use tabmq_client::{CallId, ClientInput, ConnId, NetOutput};
 use tabmq_management::Request;
 use tabmq_queue_server::{
-    Input, Limited, Limits, OpenJms, Options, Output, Peer, PortUsers, RabbitMqVersion, Separation, Server,
-    Sharing, SocketId, UnderTest,
+    Input, Limited, Limits, OpenJms, Options, Output, Peer, PortUsers, RabbitMqVersion, Separation,
+    Server, Sharing, SocketId, UnderTest,
 };
 
 pub use export::JournalExport;
@@ -29,7 +29,9 @@ pub use tabmq_sasl_web::SaslLoginHost;
 /// Lets a panic throw its message. The instance is of no use afterwards.
 #[wasm_bindgen(js_name = throwPanics)]
 pub fn throw_panics() {
-    std::panic::set_hook(Box::new(|panic| wasm_bindgen::throw_str(&panic.to_string())));
+    std::panic::set_hook(Box::new(|panic| {
+        wasm_bindgen::throw_str(&panic.to_string())
+    }));
 }
 
 /// The settings of a server whose journal other processes may use too.
@@ -46,7 +48,8 @@ impl JournalSharing {
         definitions: Option<String>,
         refuses_guest: bool,
     ) -> Self {
-        let mut sharing = Sharing::new(is_standby, Duration::from_millis(session_timeout_ms.into()));
+        let mut sharing =
+            Sharing::new(is_standby, Duration::from_millis(session_timeout_ms.into()));
         (sharing.definitions, sharing.refuses_guest) = (definitions, refuses_guest);
         Self(sharing)
     }
@@ -74,12 +77,20 @@ impl QueueServer {
         sharing: Option<JournalSharing>,
     ) -> Self {
         let bootstrap = hosts.into_iter().zip(ports).collect();
-        let options = Options { bootstrap, seed: seed as u64, cache_bytes };
+        let options = Options {
+            bootstrap,
+            seed: seed as u64,
+            cache_bytes,
+        };
         let server = match sharing {
             Some(JournalSharing(sharing)) => Server::sharing(instant(now), options, sharing),
             None => Server::new(instant(now), options),
         };
-        Self { server, sink, warnings_taken: 0 }
+        Self {
+            server,
+            sink,
+            warnings_taken: 0,
+        }
     }
 
     /// Keeps the queues apart from Kafka's topics. Call it before the first turn.
@@ -97,7 +108,11 @@ impl QueueServer {
     /// After loading, the topics that belong to separate queues although their names don't say so.
     #[wasm_bindgen(js_name = keptTopics)]
     pub fn kept_topics(&self) -> Vec<String> {
-        self.server.kept_topics().iter().map(|topic| topic.to_string()).collect()
+        self.server
+            .kept_topics()
+            .iter()
+            .map(|topic| topic.to_string())
+            .collect()
     }
 
     /// Takes RabbitMQ's release series, such as `3.13`, and the limits of a `rabbitmq.conf`. Call it before the first turn.
@@ -109,8 +124,12 @@ impl QueueServer {
         consumer_timeout_ms: Option<f64>,
     ) {
         let timeout = consumer_timeout_ms.map(|ms| Duration::from_millis(ms as u64));
-        let version = series.as_deref().and_then(RabbitMqVersion::parse).unwrap_or_default();
-        self.server.set_limits(Limits::new(version, max_message_size, timeout));
+        let version = series
+            .as_deref()
+            .and_then(RabbitMqVersion::parse)
+            .unwrap_or_default();
+        self.server
+            .set_limits(Limits::new(version, max_message_size, timeout));
     }
 
     /// True while a sharing server would take the journal, and waits for `admit` or `decline`.
@@ -150,7 +169,10 @@ impl QueueServer {
     /// Bytes of a broker.
     #[wasm_bindgen(js_name = brokerBytes)]
     pub fn broker_bytes(&mut self, now: f64, conn: f64, bytes: Vec<u8>) {
-        self.take(now, Input::Kafka(ClientInput::Bytes(ConnId(conn as u64), Bytes::from(bytes))));
+        self.take(
+            now,
+            Input::Kafka(ClientInput::Bytes(ConnId(conn as u64), Bytes::from(bytes))),
+        );
     }
 
     /// A connection to a broker is closed, or could not be opened.
@@ -162,7 +184,10 @@ impl QueueServer {
     /// Takes a reading of the wall clock, between two of the monotonic clock. Call it before the inputs of each turn.
     #[wasm_bindgen(js_name = setDate)]
     pub fn set_date(&mut self, before: f64, date: f64, after: f64) {
-        let skew = self.server.skew().after_reading(instant(before), instant(date), instant(after));
+        let skew = self
+            .server
+            .skew()
+            .after_reading(instant(before), instant(date), instant(after));
         self.server.set_skew(skew);
     }
 
@@ -172,9 +197,18 @@ impl QueueServer {
     }
 
     /// A client has connected. `name` is the connection's in the management API. For `protocol`, see `Peer::speaking`.
-    pub fn accepted(&mut self, now: f64, socket: u32, name: String, protocol: &str, is_in_process: bool) {
+    pub fn accepted(
+        &mut self,
+        now: f64,
+        socket: u32,
+        name: String,
+        protocol: &str,
+        is_in_process: bool,
+    ) {
         match Peer::speaking(protocol, is_in_process) {
-            Some(peer) => self.server.accept(instant(now), SocketId(socket), name, peer),
+            Some(peer) => self
+                .server
+                .accept(instant(now), SocketId(socket), name, peer),
             None => self.sink.close(socket),
         }
     }
@@ -211,20 +245,35 @@ impl QueueServer {
         body: String,
         login: Vec<String>,
     ) {
-        let login = <[String; 2]>::try_from(login).ok().map(|[user, password]| (user, password));
-        self.take(now, Input::Request(CallId(call as u64), Request { method, path, body, login }));
+        let login = <[String; 2]>::try_from(login)
+            .ok()
+            .map(|[user, password]| (user, password));
+        self.take(
+            now,
+            Input::Request(
+                CallId(call as u64),
+                Request {
+                    method,
+                    path,
+                    body,
+                    login,
+                },
+            ),
+        );
     }
 
     /// Replaces the injected faults.
     #[wasm_bindgen(js_name = setFaults)]
     pub fn set_faults(&mut self, faults: Vec<QueueFault>) {
-        self.server.set_faults(faults.iter().map(faults::rule_of).collect());
+        self.server
+            .set_faults(faults.iter().map(faults::rule_of).collect());
     }
 
     /// See `UnderTest`.
     #[wasm_bindgen(js_name = advanceTo)]
     pub fn advance_to(&mut self, ahead_ms: f64) {
-        self.server.advance_to(Duration::from_millis(ahead_ms as u64));
+        self.server
+            .advance_to(Duration::from_millis(ahead_ms as u64));
     }
 
     /// See `UnderTest`.
@@ -270,7 +319,12 @@ impl QueueServer {
         self.server.turn(instant(now));
         // First, so that a test knows of a hit when its client does.
         for hit in self.server.take_hits() {
-            self.sink.hit(hit.id, &hit.client_id, hit.queue.as_deref(), hit.exchange.as_deref());
+            self.sink.hit(
+                hit.id,
+                &hit.client_id,
+                hit.queue.as_deref(),
+                hit.exchange.as_deref(),
+            );
         }
         // A message between threads costs as much as a copy of many kB, so a socket gets one for each turn.
         let mut sends = SortedMap::<SocketId, Vec<Bytes>>::new();
@@ -284,7 +338,8 @@ impl QueueServer {
                 Output::Read(socket, bytes) => self.sink.read(socket.0, bytes),
                 Output::Close(socket) => closes.push(socket),
                 Output::Response(call, response) => {
-                    self.sink.respond(call.0 as f64, response.status, &response.body)
+                    self.sink
+                        .respond(call.0 as f64, response.status, &response.body)
                 }
                 Output::State(state) => states.push(state),
                 Output::Event(event) => events.push(event),
@@ -322,7 +377,9 @@ impl QueueServer {
 
     fn to_broker(&self, output: NetOutput) {
         match output {
-            NetOutput::Connect { conn, host, port } => self.sink.connect_broker(conn.0 as f64, &host, port),
+            NetOutput::Connect { conn, host, port } => {
+                self.sink.connect_broker(conn.0 as f64, &host, port)
+            }
             NetOutput::Disconnect(conn) => self.sink.close_broker(conn.0 as f64),
             NetOutput::Send { conn, bytes } => self.sink.send_broker(conn.0 as f64, &bytes),
         }

@@ -30,8 +30,14 @@ impl PolicyChooser {
     ) -> bool {
         // The keys bypass the validation, because another broker may know more of them.
         let valid = Table(vec![("max-length".into(), Value::I64(0))]);
-        let Ok(mut policy) = Policy::new(pattern, apply_to, priority as i64, valid) else { return false };
-        policy.definition = Table(keys.into_iter().map(|key| (key.into(), Value::I64(0))).collect());
+        let Ok(mut policy) = Policy::new(pattern, apply_to, priority as i64, valid) else {
+            return false;
+        };
+        policy.definition = Table(
+            keys.into_iter()
+                .map(|key| (key.into(), Value::I64(0)))
+                .collect(),
+        );
         self.0.push((name.into(), policy));
         true
     }
@@ -56,11 +62,16 @@ pub struct BindingKeys(Bindings);
 impl BindingKeys {
     /// `None` unless this type of exchange routes by the key alone.
     pub fn of(exchange_type: &str, keys: Vec<String>) -> Option<BindingKeys> {
-        let kind = ExchangeKind::parse(exchange_type).filter(|kind| *kind != ExchangeKind::Headers)?;
+        let kind =
+            ExchangeKind::parse(exchange_type).filter(|kind| *kind != ExchangeKind::Headers)?;
         let mut bindings = Bindings::new(kind);
         for key in keys {
             let destination = Destination::Queue("".into());
-            bindings.insert(Binding { destination, key: key.into(), arguments: Table::default() });
+            bindings.insert(Binding {
+                destination,
+                key: key.into(),
+                arguments: Table::default(),
+            });
         }
         Some(Self(bindings))
     }

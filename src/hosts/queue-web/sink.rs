@@ -39,7 +39,13 @@ extern "C" {
 
     /// An injected fault has hit a client's call.
     #[wasm_bindgen(method)]
-    pub fn hit(this: &Sink, fault: u32, client_id: &str, queue: Option<&str>, exchange: Option<&str>);
+    pub fn hit(
+        this: &Sink,
+        fault: u32,
+        client_id: &str,
+        queue: Option<&str>,
+        exchange: Option<&str>,
+    );
 
     /// The new state, as JSON.
     #[wasm_bindgen(method)]

@@ -47,10 +47,15 @@ impl SaslLoginHost {
         seed: Vec<u8>,
     ) -> Self {
         let credentials = match Mechanism::from_name(mechanism) {
-            Some(Mechanism::Plain) => {
-                Credentials::Plain { authorization_id, username, password: Secret::new(password) }
-            }
-            Some(Mechanism::Scram(mechanism)) => Credentials::Scram { mechanism, username },
+            Some(Mechanism::Plain) => Credentials::Plain {
+                authorization_id,
+                username,
+                password: Secret::new(password),
+            },
+            Some(Mechanism::Scram(mechanism)) => Credentials::Scram {
+                mechanism,
+                username,
+            },
             None => Credentials::Probe,
         };
         Self(Login::new(credentials, Secret::new(seed)))
@@ -95,12 +100,16 @@ impl SaslLoginHost {
     pub fn take_event(&mut self) -> Option<SaslLoginEvent> {
         let nothing = SaslLoginEvent::default();
         Some(match self.0.take_event()? {
-            Event::SaltPassword { salt, iterations } => {
-                SaslLoginEvent { salt: Some(salt), iterations, ..nothing }
-            }
-            Event::Refused(why) => {
-                SaslLoginEvent { refusal: Some(why.reason), offered: why.offered, ..nothing }
-            }
+            Event::SaltPassword { salt, iterations } => SaslLoginEvent {
+                salt: Some(salt),
+                iterations,
+                ..nothing
+            },
+            Event::Refused(why) => SaslLoginEvent {
+                refusal: Some(why.reason),
+                offered: why.offered,
+                ..nothing
+            },
             Event::Broken => nothing,
         })
     }

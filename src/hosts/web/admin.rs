@@ -26,7 +26,9 @@ impl AdminHost {
     #[wasm_bindgen(constructor)]
     pub fn new(client: &JsValue, timeout_ms: u32, connect: Function) -> Result<AdminHost, JsValue> {
         let admin = Admin::new(FromJs::from_js(client)?, ms(timeout_ms));
-        Ok(AdminHost { engine: Engine::new(admin, connect, |_| ()) })
+        Ok(AdminHost {
+            engine: Engine::new(admin, connect, |_| ()),
+        })
     }
 
     /// Makes a call. `args`: `{ call: name, ... }`.
@@ -35,7 +37,9 @@ impl AdminHost {
         let reply = match field::<String>(&args, "call")?.as_str() {
             "authorizedOperations" => {
                 let resource = Resource::from_js(&args)?;
-                engine.call_with(|admin, now, id| admin.authorized_operations(now, id, resource)).await?
+                engine
+                    .call_with(|admin, now, id| admin.authorized_operations(now, id, resource))
+                    .await?
             }
             _ => engine.call(AdminCall::from_js(&args)?).await?,
         };
@@ -81,9 +85,10 @@ impl FromJs for AdminCall {
                 topic: field(args, "topic")?,
                 partitions: field(args, "partitions")?,
             },
-            "fetchOffsets" => {
-                AdminCall::FetchOffsets { group: field(args, "group")?, topics: field(args, "topics")? }
-            }
+            "fetchOffsets" => AdminCall::FetchOffsets {
+                group: field(args, "group")?,
+                topics: field(args, "topics")?,
+            },
             "setOffsets" => AdminCall::CommitOffsets {
                 group: field(args, "group")?,
                 topic: field(args, "topic")?,
@@ -95,9 +100,10 @@ impl FromJs for AdminCall {
                 topic: field(args, "topic")?,
                 partitions: field(args, "partitions")?,
             },
-            "deleteShareOffsets" => {
-                AdminCall::DeleteShareOffsets { group: field(args, "group")?, topics: field(args, "topics")? }
-            }
+            "deleteShareOffsets" => AdminCall::DeleteShareOffsets {
+                group: field(args, "group")?,
+                topics: field(args, "topics")?,
+            },
             "describeCluster" => AdminCall::DescribeCluster,
             "describeQuorum" => AdminCall::DescribeQuorum,
             "addRaftVoter" => AdminCall::AddRaftVoter {
@@ -106,16 +112,21 @@ impl FromJs for AdminCall {
                 host: field(args, "host")?,
                 port: field(args, "port")?,
             },
-            "removeRaftVoter" => {
-                AdminCall::RemoveRaftVoter { id: field(args, "id")?, directory: field(args, "directory")? }
-            }
+            "removeRaftVoter" => AdminCall::RemoveRaftVoter {
+                id: field(args, "id")?,
+                directory: field(args, "directory")?,
+            },
             "describeConfigs" => AdminCall::DescribeConfigs(field(args, "resources")?),
             "alterConfigs" => AdminCall::AlterConfigs {
                 resources: field(args, "resources")?,
                 validate_only: field(args, "validateOnly")?,
             },
-            "alterPartitionReassignments" => AdminCall::AlterPartitionReassignments(field(args, "topics")?),
-            "listPartitionReassignments" => AdminCall::ListPartitionReassignments(field(args, "topics")?),
+            "alterPartitionReassignments" => {
+                AdminCall::AlterPartitionReassignments(field(args, "topics")?)
+            }
+            "listPartitionReassignments" => {
+                AdminCall::ListPartitionReassignments(field(args, "topics")?)
+            }
             "electLeaders" => AdminCall::ElectLeaders {
                 unclean: field(args, "unclean")?,
                 partitions: field(args, "partitions")?,
@@ -138,9 +149,10 @@ impl FromJs for AdminCall {
                 members: field(args, "members")?,
                 reason: field(args, "reason")?,
             },
-            "removeShareMember" => {
-                AdminCall::RemoveShareMember { group: field(args, "group")?, member: field(args, "member")? }
-            }
+            "removeShareMember" => AdminCall::RemoveShareMember {
+                group: field(args, "group")?,
+                member: field(args, "member")?,
+            },
             "releaseStaticMember" => AdminCall::ReleaseStaticMember {
                 group: field(args, "group")?,
                 member: field(args, "member")?,

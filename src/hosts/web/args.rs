@@ -49,7 +49,9 @@ fn item<T: FromJs>(list: &JsValue, index: u32) -> Result<T, Misfit> {
 
 fn whole(value: &JsValue) -> Result<i64, Misfit> {
     let number = value.as_f64().filter(|number| number.trunc() == *number);
-    number.map(|number| number as i64).ok_or_else(|| Misfit::new("not a whole number"))
+    number
+        .map(|number| number as i64)
+        .ok_or_else(|| Misfit::new("not a whole number"))
 }
 
 macro_rules! whole_numbers {
@@ -71,7 +73,9 @@ impl FromJs for f64 {
 
 impl FromJs for bool {
     fn from_js(value: &JsValue) -> Result<Self, Misfit> {
-        value.as_bool().ok_or_else(|| Misfit::new("neither true nor false"))
+        value
+            .as_bool()
+            .ok_or_else(|| Misfit::new("neither true nor false"))
     }
 }
 
@@ -103,7 +107,9 @@ impl FromJs for Duration {
 
 impl FromJs for Bytes {
     fn from_js(value: &JsValue) -> Result<Self, Misfit> {
-        let bytes = value.dyn_ref::<Uint8Array>().map(|bytes| bytes.to_vec().into());
+        let bytes = value
+            .dyn_ref::<Uint8Array>()
+            .map(|bytes| bytes.to_vec().into());
         bytes.ok_or_else(|| Misfit::new("not a Uint8Array"))
     }
 }
@@ -111,13 +117,19 @@ impl FromJs for Bytes {
 /// `None` for `null` and `undefined`.
 impl<T: FromJs> FromJs for Option<T> {
     fn from_js(value: &JsValue) -> Result<Self, Misfit> {
-        if value.is_null() || value.is_undefined() { Ok(None) } else { T::from_js(value).map(Some) }
+        if value.is_null() || value.is_undefined() {
+            Ok(None)
+        } else {
+            T::from_js(value).map(Some)
+        }
     }
 }
 
 impl<T: FromJs> FromJs for Vec<T> {
     fn from_js(value: &JsValue) -> Result<Self, Misfit> {
-        let list = value.dyn_ref::<Array>().ok_or_else(|| Misfit::new("not a list"))?;
+        let list = value
+            .dyn_ref::<Array>()
+            .ok_or_else(|| Misfit::new("not a list"))?;
         (0..list.length()).map(|index| item(list, index)).collect()
     }
 }
@@ -136,7 +148,12 @@ impl<A: FromJs, B: FromJs, C: FromJs> FromJs for (A, B, C) {
 
 impl<A: FromJs, B: FromJs, C: FromJs, D: FromJs> FromJs for (A, B, C, D) {
     fn from_js(value: &JsValue) -> Result<Self, Misfit> {
-        Ok((item(value, 0)?, item(value, 1)?, item(value, 2)?, item(value, 3)?))
+        Ok((
+            item(value, 0)?,
+            item(value, 1)?,
+            item(value, 2)?,
+            item(value, 3)?,
+        ))
     }
 }
 

@@ -71,19 +71,41 @@ pub fn inspect_batch(bytes: &Uint8Array) -> Result<JsValue, JsValue> {
 
 /// Offsets, timestamps and producer ids become JavaScript numbers, which are exact up to 2^53.
 fn set_header(object: &Object, header: &BatchHeader) {
-    let compression = header.compression().map_or("unknown".to_owned(), |codec| codec.to_string());
+    let compression = header
+        .compression()
+        .map_or("unknown".to_owned(), |codec| codec.to_string());
     set(object, "baseOffset", &(header.base_offset.0 as f64).into());
-    set(object, "lastOffset", &(header.last_offset().0 as f64).into());
-    set(object, "leaderEpoch", &header.partition_leader_epoch.0.into());
+    set(
+        object,
+        "lastOffset",
+        &(header.last_offset().0 as f64).into(),
+    );
+    set(
+        object,
+        "leaderEpoch",
+        &header.partition_leader_epoch.0.into(),
+    );
     set(object, "crc", &header.crc.into());
     set(object, "attributes", &header.attributes.into());
     set(object, "compression", &compression.into());
     set(object, "logAppendTime", &header.is_log_append_time().into());
     set(object, "transactional", &header.is_transactional().into());
     set(object, "control", &header.is_control().into());
-    set(object, "baseTimestamp", &(header.base_timestamp as f64).into());
-    set(object, "maxTimestamp", &(header.max_timestamp as f64).into());
-    set(object, "producerId", &header.producer_id.map_or(-1.0, |id| id.0 as f64).into());
+    set(
+        object,
+        "baseTimestamp",
+        &(header.base_timestamp as f64).into(),
+    );
+    set(
+        object,
+        "maxTimestamp",
+        &(header.max_timestamp as f64).into(),
+    );
+    set(
+        object,
+        "producerId",
+        &header.producer_id.map_or(-1.0, |id| id.0 as f64).into(),
+    );
     set(object, "producerEpoch", &header.producer_epoch.0.into());
     set(object, "baseSequence", &header.base_sequence.into());
     set(object, "recordCount", &header.record_count.into());

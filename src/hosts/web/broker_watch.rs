@@ -30,6 +30,11 @@ impl BrokerWatchHost {
     #[wasm_bindgen(unchecked_return_type = "[string, number][] | undefined")]
     pub fn received(&mut self, bytes: &[u8]) -> Option<Array> {
         let brokers = self.0.received(bytes)?;
-        Some(brokers.into_iter().map(|(host, port)| Array::of2(&host.into(), &port.into())).collect())
+        Some(
+            brokers
+                .into_iter()
+                .map(|(host, port)| Array::of2(&host.into(), &port.into()))
+                .collect(),
+        )
     }
 }

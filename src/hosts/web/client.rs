@@ -21,9 +21,9 @@ use tabmq_base::time::{Duration, Instant, Skewed};
 use tabmq_base::types::{BrokerId, TopicName};
 use tabmq_broker::SEND_BUFFER_BYTES;
 use tabmq_client::{
-    CallId, Client, ClientError, ClientInput, ClientOutput, ConnId, FailureKind, NetOutput, PartitionMeta,
-    Partitioner, Producer, ProducerCall, ProducerOptions, ProducerReply, TransactionalOptions,
-    partition_of_key,
+    CallId, Client, ClientError, ClientInput, ClientOutput, ConnId, FailureKind, NetOutput,
+    PartitionMeta, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerReply,
+    TransactionalOptions, partition_of_key,
 };
 use tabmq_client::{RecordOutcome, SendControl};
 use tabmq_protocol::ErrorCode;
@@ -85,7 +85,9 @@ impl Port {
         self.taken.set(self.taken.get() + bytes);
         if self.taken.get() >= SEND_BUFFER_BYTES / 2 {
             // `postMessage` does not fail even if the other end is closed.
-            let _ = self.port.post_message(&JsValue::from(self.taken.take() as f64));
+            let _ = self
+                .port
+                .post_message(&JsValue::from(self.taken.take() as f64));
         }
     }
 }
@@ -103,7 +105,10 @@ impl<C: Client + 'static> Engine<C> {
     pub(super) fn new(machine: C, connect: Function, tell: impl Fn(Told<C>) + 'static) -> Rc<Self> {
         Rc::new_cyclic(|this| Engine {
             machine: RefCell::new(machine),
-            owner: RefCell::new(Some(Rc::new(Owner { connect, tell: Box::new(tell) }))),
+            owner: RefCell::new(Some(Rc::new(Owner {
+                connect,
+                tell: Box::new(tell),
+            }))),
             ports: RefCell::default(),
             callers: RefCell::default(),
             next_call: Cell::new(u64::MAX),
@@ -115,7 +120,8 @@ impl<C: Client + 'static> Engine<C> {
     }
 
     pub(super) async fn call(self: Rc<Self>, call: C::Call) -> Result<C::Reply, JsValue> {
-        self.call_with(|machine, now, id| machine.take(now, ClientInput::Call(id, call))).await
+        self.call_with(|machine, now, id| machine.take(now, ClientInput::Call(id, call)))
+            .await
     }
 
     /// As `call`, for a call that `start` begins with a method of the client.
@@ -142,7 +148,11 @@ impl<C: Client + 'static> Engine<C> {
 
     /// Makes a call. The promise resolves with what `shape` makes of the result. Each `async` method would add its own
     /// copy of this code to the wasm.
-    pub(super) fn promise(self: &Rc<Self>, call: C::Call, shape: fn(C::Reply) -> JsValue) -> Promise {
+    pub(super) fn promise(
+        self: &Rc<Self>,
+        call: C::Call,
+        shape: fn(C::Reply) -> JsValue,
+    ) -> Promise {
         let engine = Rc::clone(self);
         future_to_promise(async move { engine.call(call).await.map(shape) })
     }
@@ -154,7 +164,9 @@ impl<C: Client + 'static> Engine<C> {
 
     /// Starts a call whose result is reported as `Told::Answers`. It begins with the next `turn`.
     fn take(&self, id: CallId, call: C::Call) {
-        self.machine.borrow_mut().take(clock::now(), ClientInput::Call(id, call));
+        self.machine
+            .borrow_mut()
+            .take(clock::now(), ClientInput::Call(id, call));
     }
 
     pub(super) fn turn(&self) {
@@ -174,8 +186,14 @@ impl<C: Client + 'static> Engine<C> {
     /// As `tell_machine`, for a call that is made for each record: further calls in the same millisecond share a turn.
     pub(super) fn tell_often(&self, call: C::Call) {
         let now = clock::now();
-        self.machine.borrow_mut().take(now, ClientInput::Call(CallId(0), call));
-        if self.told_at.replace(now) < now { self.turn() } else { self.timer.schedule(Some(now)) }
+        self.machine
+            .borrow_mut()
+            .take(now, ClientInput::Call(CallId(0), call));
+        if self.told_at.replace(now) < now {
+            self.turn()
+        } else {
+            self.timer.schedule(Some(now))
+        }
     }
 
     /// The client or its cluster was closed. Every pending and every later call fails with this reason.
@@ -258,7 +276,9 @@ impl<C: Client + 'static> Engine<C> {
 
     fn open(&self, conn: ConnId, host: &str, port: u16) -> Result<(), JsValue> {
         let owner = self.owner.borrow().clone().ok_or("the client has ended")?;
-        let opened = owner.connect.call2(&JsValue::NULL, &host.into(), &port.into())?;
+        let opened = owner
+            .connect
+            .call2(&JsValue::NULL, &host.into(), &port.into())?;
         let port: MessagePort = opened.dyn_into()?;
         let this = self.this.clone();
         let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
@@ -285,7 +305,14 @@ impl<C: Client + 'static> Engine<C> {
         port.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
         // The first number tells the broker that this client reports the bytes it has taken.
         port.post_message(&JsValue::from(0))?;
-        self.ports.borrow_mut().insert(conn, Port { port, taken: Cell::new(0), _on_message: on_message });
+        self.ports.borrow_mut().insert(
+            conn,
+            Port {
+                port,
+                taken: Cell::new(0),
+                _on_message: on_message,
+            },
+        );
         Ok(())
     }
 }
@@ -337,23 +364,30 @@ impl ProducerHost {
             buffer_bytes: field(config, "bufferBytes")?,
             delivery_timeout: field(config, "deliveryTimeoutMs")?,
             transactional: match field(config, "transactionalId")? {
-                Some(id) => {
-                    Some(TransactionalOptions { id, timeout: field(config, "transactionTimeoutMs")? })
-                }
+                Some(id) => Some(TransactionalOptions {
+                    id,
+                    timeout: field(config, "transactionTimeoutMs")?,
+                }),
                 None => None,
             },
             create_topics: field(config, "createTopics")?,
         };
         let own_engine = Rc::new(OnceCell::<Weak<Engine<Producer>>>::new());
         let answering = Rc::clone(&own_engine);
-        let engine = Engine::new(Producer::new(options, clock::seed()), connect, move |told| {
-            if let (Told::Answers(answers), Some(engine)) = (told, answering.get().and_then(Weak::upgrade)) {
-                let outcomes = engine.machine.borrow_mut().take_outcomes();
-                let (numbers, names, failures) = packed_answers(answers, outcomes);
-                // Does not throw: it only resolves promises.
-                let _ = answered.call3(&JsValue::NULL, &numbers, &names, &failures);
-            }
-        });
+        let engine = Engine::new(
+            Producer::new(options, clock::seed()),
+            connect,
+            move |told| {
+                if let (Told::Answers(answers), Some(engine)) =
+                    (told, answering.get().and_then(Weak::upgrade))
+                {
+                    let outcomes = engine.machine.borrow_mut().take_outcomes();
+                    let (numbers, names, failures) = packed_answers(answers, outcomes);
+                    // Does not throw: it only resolves promises.
+                    let _ = answered.call3(&JsValue::NULL, &numbers, &names, &failures);
+                }
+            },
+        );
         own_engine.get_or_init(|| Rc::downgrade(&engine));
         Ok(ProducerHost { engine })
     }
@@ -365,7 +399,10 @@ impl ProducerHost {
         numbers: &Float64Array,
         names: Vec<String>,
     ) -> Result<(), JsValue> {
-        let names = names.iter().map(|name| TopicName::from(name.as_str())).collect();
+        let names = names
+            .iter()
+            .map(|name| TopicName::from(name.as_str()))
+            .collect();
         let mut calls = packed::Calls::new(bytes, numbers, names);
         let mut producer = self.engine.machine.borrow_mut();
         producer.set_skew(clock::skew());
@@ -388,10 +425,15 @@ impl ProducerHost {
 
     /// The partitions of a topic, as kafkajs passes them to a partitioner.
     pub fn partitions(&self, topic: &str) -> Promise {
-        self.engine.promise(ProducerCall::Partitions(TopicName::from(topic)), |reply| match reply {
-            ProducerReply::Partitions(all) => all.iter().map(partition_object).collect::<Array>().into(),
-            _ => Array::new().into(),
-        })
+        self.engine.promise(
+            ProducerCall::Partitions(TopicName::from(topic)),
+            |reply| match reply {
+                ProducerReply::Partitions(all) => {
+                    all.iter().map(partition_object).collect::<Array>().into()
+                }
+                _ => Array::new().into(),
+            },
+        )
     }
 
     /// See `Producer::add_user`.
@@ -403,14 +445,24 @@ impl ProducerHost {
     /// See `Producer::unknown_topics`.
     #[wasm_bindgen(js_name = unknownTopics)]
     pub fn unknown_topics(&self) -> Vec<String> {
-        self.engine.machine.borrow().unknown_topics().map(ToString::to_string).collect()
+        self.engine
+            .machine
+            .borrow()
+            .unknown_topics()
+            .map(ToString::to_string)
+            .collect()
     }
 
     /// See `Producer::refuse_topic`. `code`: Kafka's error code.
     #[wasm_bindgen(js_name = refuseTopic)]
     pub fn refuse_topic(&self, topic: &str, code: i16, message: &str) {
-        let Some(error) = ErrorCode::try_from_code(code) else { return };
-        self.engine.machine.borrow_mut().refuse_topic(&TopicName::from(topic), error, message);
+        let Some(error) = ErrorCode::try_from_code(code) else {
+            return;
+        };
+        self.engine
+            .machine
+            .borrow_mut()
+            .refuse_topic(&TopicName::from(topic), error, message);
         self.engine.turn();
     }
 
@@ -423,9 +475,18 @@ impl ProducerHost {
     /// Commits a group's offsets with the open transaction. `member`: `[id, generation]`, or null. `offsets`: a list
     /// of `[topic, partition, offset]`.
     #[wasm_bindgen(js_name = sendOffsets)]
-    pub fn send_offsets(&self, group: String, member: JsValue, offsets: JsValue) -> Result<Promise, JsValue> {
+    pub fn send_offsets(
+        &self,
+        group: String,
+        member: JsValue,
+        offsets: JsValue,
+    ) -> Result<Promise, JsValue> {
         let (member, offsets) = (FromJs::from_js(&member)?, FromJs::from_js(&offsets)?);
-        Ok(self.engine.done(ProducerCall::SendOffsets { group, member, offsets }))
+        Ok(self.engine.done(ProducerCall::SendOffsets {
+            group,
+            member,
+            offsets,
+        }))
     }
 
     /// Resolves when the open transaction is committed or aborted.
@@ -461,9 +522,17 @@ impl ProducerHost {
 fn partition_object((id, meta): (&i32, &PartitionMeta)) -> JsValue {
     let ids = |ids: &[BrokerId]| ids.iter().map(|id| JsValue::from(id.0)).collect::<Array>();
     let object = Object::new();
-    set(&object, "partitionErrorCode", &meta.error.map_or(0, |error| error.code()).into());
+    set(
+        &object,
+        "partitionErrorCode",
+        &meta.error.map_or(0, |error| error.code()).into(),
+    );
     set(&object, "partitionId", &(*id).into());
-    set(&object, "leader", &meta.leader.map_or(-1, |leader| leader.0).into());
+    set(
+        &object,
+        "leader",
+        &meta.leader.map_or(-1, |leader| leader.0).into(),
+    );
     set(&object, "replicas", &ids(&meta.replicas));
     set(&object, "isr", &ids(&meta.isr));
     set(&object, "offlineReplicas", &ids(&meta.offline));
@@ -487,7 +556,8 @@ fn packed_answers(
                 numbers.push(-1.0);
                 let failure = Object::from(error_object(&error));
                 if let Some((_, outcomes)) = outcomes.next_if(|(call, _)| call.0 == id) {
-                    let codes: Vec<u8> = outcomes.into_iter().map(|outcome| outcome as u8).collect();
+                    let codes: Vec<u8> =
+                        outcomes.into_iter().map(|outcome| outcome as u8).collect();
                     set(&failure, "outcomes", &Uint8Array::from(codes.as_slice()));
                 }
                 failures.push(&failure);
@@ -496,10 +566,13 @@ fn packed_answers(
         };
         numbers.push(results.len() as f64);
         for result in results {
-            let place = names.iter().position(|name| *name == result.topic).unwrap_or_else(|| {
-                names.push(result.topic.clone());
-                names.len() - 1
-            });
+            let place = names
+                .iter()
+                .position(|name| *name == result.topic)
+                .unwrap_or_else(|| {
+                    names.push(result.topic.clone());
+                    names.len() - 1
+                });
             let partition = result.partition.into();
             numbers.extend([
                 place as f64,
@@ -510,7 +583,10 @@ fn packed_answers(
             ]);
         }
     }
-    let names = names.iter().map(|name| JsValue::from_str(name.as_str())).collect();
+    let names = names
+        .iter()
+        .map(|name| JsValue::from_str(name.as_str()))
+        .collect();
     (Float64Array::from(numbers.as_slice()), names, failures)
 }
 
@@ -546,7 +622,11 @@ pub(super) fn error_object(error: &ClientError) -> JsValue {
         set(&object, "partition", &partition.into());
     }
     if !error.others.is_empty() {
-        set(&object, "others", &error.others.iter().map(error_object).collect::<Array>());
+        set(
+            &object,
+            "others",
+            &error.others.iter().map(error_object).collect::<Array>(),
+        );
     }
     object.into()
 }

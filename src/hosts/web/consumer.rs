@@ -11,8 +11,8 @@ use tabmq_base::rng::Rng;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{Generation, TopicName, TopicPartition};
 use tabmq_client::{
-    Assignor, Consumer, ConsumerCall, ConsumerEvent, ConsumerOptions, ConsumerReply, DeliveryControl,
-    FetchedBatch, GroupProtocol, Strategy,
+    Assignor, Consumer, ConsumerCall, ConsumerEvent, ConsumerOptions, ConsumerReply,
+    DeliveryControl, FetchedBatch, GroupProtocol, Strategy,
 };
 use tabmq_protocol::error::wire_name;
 
@@ -83,8 +83,14 @@ impl ConsumerHost {
 
     /// Adds topics to the subscription.
     pub fn subscribe(&self, topics: Vec<String>, from_beginning: bool) -> Promise {
-        let topics = topics.iter().map(|topic| TopicName::from(topic.as_str())).collect();
-        self.engine.done(ConsumerCall::Subscribe { topics, from_beginning })
+        let topics = topics
+            .iter()
+            .map(|topic| TopicName::from(topic.as_str()))
+            .collect();
+        self.engine.done(ConsumerCall::Subscribe {
+            topics,
+            from_beginning,
+        })
     }
 
     /// Joins the group.
@@ -95,29 +101,49 @@ impl ConsumerHost {
     /// The next batches, at most one per partition. Empty if none has come within `wait_ms`.
     #[wasm_bindgen(unchecked_return_type = "Promise<any[]>")]
     pub fn poll(&self, batches_max: usize, wait_ms: u32) -> Promise {
-        self.engine.promise(ConsumerCall::Poll { batches_max, wait: ms(wait_ms) }, |reply| match reply {
-            ConsumerReply::Batches(batches) => batches.iter().map(batch_object).collect::<Array>().into(),
-            ConsumerReply::Done => Array::new().into(),
-        })
+        self.engine.promise(
+            ConsumerCall::Poll {
+                batches_max,
+                wait: ms(wait_ms),
+            },
+            |reply| match reply {
+                ConsumerReply::Batches(batches) => {
+                    batches.iter().map(batch_object).collect::<Array>().into()
+                }
+                ConsumerReply::Done => Array::new().into(),
+            },
+        )
     }
 
     /// The handler has processed its batch up to `next` (exclusive), and continues with it.
     pub fn progress(&self, topic: &str, partition: i32, next: f64) {
         let topic = TopicName::from(topic);
-        self.engine.tell_machine(ConsumerCall::Progress { topic, partition, next: next as i64 });
+        self.engine.tell_machine(ConsumerCall::Progress {
+            topic,
+            partition,
+            next: next as i64,
+        });
     }
 
     /// The handler returns its batch, processed up to `next` (exclusive).
     pub fn processed(&self, topic: &str, partition: i32, next: f64) {
         let topic = TopicName::from(topic);
-        self.engine.tell_machine(ConsumerCall::Processed { topic, partition, next: next as i64 });
+        self.engine.tell_machine(ConsumerCall::Processed {
+            topic,
+            partition,
+            next: next as i64,
+        });
     }
 
     /// The offsets that are processed but not committed: `[[topic, partition, next], ...]`.
     pub fn uncommitted(&self) -> Array {
         let offsets = self.engine.machine.borrow().uncommitted();
         let offsets = offsets.into_iter().map(|(topic, partition, next)| {
-            Array::of3(&topic.as_str().into(), &partition.into(), &(next as f64).into())
+            Array::of3(
+                &topic.as_str().into(),
+                &partition.into(),
+                &(next as f64).into(),
+            )
         });
         offsets.collect()
     }
@@ -125,14 +151,21 @@ impl ConsumerHost {
     /// The assignments made by a custom assignor: `[[member, bytes], ...]`, for `generation` of the `assign` event.
     pub fn assign(&self, generation: i32, assignments: &JsValue) -> Result<(), JsValue> {
         let assignments = FromJs::from_js(assignments)?;
-        self.engine.tell_machine(ConsumerCall::Assign { generation: Generation(generation), assignments });
+        self.engine.tell_machine(ConsumerCall::Assign {
+            generation: Generation(generation),
+            assignments,
+        });
         Ok(())
     }
 
     /// See `Consumer::position`.
     pub fn position(&self, topic: &str, partition: i32) -> Option<f64> {
         let tp = TopicPartition::new(topic, partition);
-        self.engine.machine.borrow().position(&tp).map(|offset| offset as f64)
+        self.engine
+            .machine
+            .borrow()
+            .position(&tp)
+            .map(|offset| offset as f64)
     }
 
     /// The name of the error that the consumer is retrying.
@@ -144,25 +177,38 @@ impl ConsumerHost {
     /// True if the partition is paused.
     #[wasm_bindgen(js_name = isPaused)]
     pub fn is_paused(&self, topic: &str, partition: i32) -> bool {
-        self.engine.machine.borrow().is_paused(&TopicName::from(topic), partition)
+        self.engine
+            .machine
+            .borrow()
+            .is_paused(&TopicName::from(topic), partition)
     }
 
     /// Commits `offsets`: `[[topic, partition, next, metadata], ...]`.
     pub fn commit(&self, offsets: JsValue) -> Result<Promise, JsValue> {
-        Ok(self.engine.done(ConsumerCall::Commit(FromJs::from_js(&offsets)?)))
+        Ok(self
+            .engine
+            .done(ConsumerCall::Commit(FromJs::from_js(&offsets)?)))
     }
 
     /// Continues to read at `offset`. -1 is the end of the partition, -2 its beginning.
     pub fn seek(&self, topic: &str, partition: i32, offset: f64) {
         let topic = TopicName::from(topic);
-        self.engine.tell_machine(ConsumerCall::Seek { topic, partition, offset: offset as i64 });
+        self.engine.tell_machine(ConsumerCall::Seek {
+            topic,
+            partition,
+            offset: offset as i64,
+        });
     }
 
     /// Pauses or resumes `topics`: `[[topic, partitions], ...]`. An empty list of partitions means all.
     #[wasm_bindgen(js_name = setPaused)]
     pub fn set_paused(&self, topics: &JsValue, paused: bool) -> Result<(), JsValue> {
         let topics = FromJs::from_js(topics)?;
-        let call = if paused { ConsumerCall::Pause(topics) } else { ConsumerCall::Resume(topics) };
+        let call = if paused {
+            ConsumerCall::Pause(topics)
+        } else {
+            ConsumerCall::Resume(topics)
+        };
         self.engine.tell_machine(call);
         Ok(())
     }
@@ -202,7 +248,11 @@ pub(super) fn batch_object(batch: &FetchedBatch) -> JsValue {
     let object = Object::new();
     set(&object, "topic", &batch.topic.as_str().into());
     set(&object, "partition", &batch.partition.into());
-    set(&object, "highWatermark", &batch.high_watermark.to_string().into());
+    set(
+        &object,
+        "highWatermark",
+        &batch.high_watermark.to_string().into(),
+    );
     set(&object, "bytes", &bytes);
     set(&object, "numbers", &numbers);
     object.into()
@@ -211,7 +261,10 @@ pub(super) fn batch_object(batch: &FetchedBatch) -> JsValue {
 /// Partitions as pairs: an object has no room for a topic named `__proto__`.
 fn by_topic(partitions: &SortedMap<TopicName, Vec<i32>>) -> JsValue {
     let pairs = partitions.iter().map(|(topic, partitions)| {
-        let partitions: Array = partitions.iter().map(|partition| JsValue::from(*partition)).collect();
+        let partitions: Array = partitions
+            .iter()
+            .map(|partition| JsValue::from(*partition))
+            .collect();
         Array::of2(&topic.as_str().into(), &partitions)
     });
     pairs.collect::<Array>().into()
@@ -220,7 +273,13 @@ fn by_topic(partitions: &SortedMap<TopicName, Vec<i32>>) -> JsValue {
 pub(super) fn event_object(event: &ConsumerEvent) -> (&'static str, JsValue) {
     let payload = Object::new();
     match event {
-        ConsumerEvent::Assigned { generation, member_id, leader_id, protocol, partitions } => {
+        ConsumerEvent::Assigned {
+            generation,
+            member_id,
+            leader_id,
+            protocol,
+            partitions,
+        } => {
             set(&payload, "generationId", &generation.0.into());
             set(&payload, "memberId", &member_id.into());
             set(&payload, "leaderId", &leader_id.into());
@@ -234,26 +293,40 @@ pub(super) fn event_object(event: &ConsumerEvent) -> (&'static str, JsValue) {
             ("revoked", payload.into())
         }
         ConsumerEvent::Lost => ("lost", payload.into()),
-        ConsumerEvent::Assign { generation, protocol, members, topics } => {
+        ConsumerEvent::Assign {
+            generation,
+            protocol,
+            members,
+            topics,
+        } => {
             let members = members.iter().map(|(member, metadata)| {
                 Array::of2(&member.into(), &Uint8Array::from(metadata.as_ref()).into())
             });
             set(&payload, "generationId", &generation.0.into());
             set(&payload, "protocol", &protocol.into());
             set(&payload, "members", &members.collect::<Array>());
-            let topics: Array = topics.iter().map(|topic| JsValue::from_str(topic.as_str())).collect();
+            let topics: Array = topics
+                .iter()
+                .map(|topic| JsValue::from_str(topic.as_str()))
+                .collect();
             set(&payload, "topics", &topics);
             ("assign", payload.into())
         }
         ConsumerEvent::Heartbeat => ("heartbeat", payload.into()),
         ConsumerEvent::Committed(offsets) => {
             let offsets = offsets.iter().map(|(topic, partition, next)| {
-                Array::of3(&topic.as_str().into(), &(*partition).into(), &(*next as f64).into())
+                Array::of3(
+                    &topic.as_str().into(),
+                    &(*partition).into(),
+                    &(*next as f64).into(),
+                )
             });
             ("committed", offsets.collect::<Array>().into())
         }
         ConsumerEvent::NotAcknowledged { error, offsets } => {
-            let offsets = offsets.iter().map(|offset| JsValue::from(offset.to_string()));
+            let offsets = offsets
+                .iter()
+                .map(|offset| JsValue::from(offset.to_string()));
             set(&payload, "error", &error_object(error));
             set(&payload, "offsets", &offsets.collect::<Array>());
             ("notAcknowledged", payload.into())

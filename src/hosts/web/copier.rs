@@ -33,7 +33,9 @@ impl CopierHost {
         transactional_id: Option<String>,
     ) -> Result<CopierHost, JsValue> {
         let copier = BatchClient::new(FromJs::from_js(client)?, ms(patience_ms), transactional_id);
-        Ok(CopierHost { engine: Engine::new(copier, connect, |_| ()) })
+        Ok(CopierHost {
+            engine: Engine::new(copier, connect, |_| ()),
+        })
     }
 
     /// The cluster was closed. Every call fails from now on, with this reason.
@@ -59,12 +61,18 @@ impl CopierHost {
             patience: Some(ms(patience_ms)),
         };
         self.engine.promise(BatchCall::Basic(call), |reply| {
-            let BatchReply::Basic(CopierReply::Read(read)) = reply else { return JsValue::NULL };
+            let BatchReply::Basic(CopierReply::Read(read)) = reply else {
+                return JsValue::NULL;
+            };
             let object = Object::new();
             set(&object, "bytes", &Uint8Array::from(read.bytes.as_ref()));
             set(&object, "offset", &(read.from.0 as f64).into());
             set(&object, "logStart", &(read.log_start.0 as f64).into());
-            set(&object, "highWatermark", &(read.high_watermark.0 as f64).into());
+            set(
+                &object,
+                "highWatermark",
+                &(read.high_watermark.0 as f64).into(),
+            );
             object.into()
         })
     }
@@ -78,9 +86,15 @@ impl CopierHost {
             _ => Bound::HighWatermark,
         };
         self.engine.promise(
-            BatchCall::ListOffset { topic: TopicName::from(topic), partition, bound },
+            BatchCall::ListOffset {
+                topic: TopicName::from(topic),
+                partition,
+                bound,
+            },
             |reply| {
-                let BatchReply::Offset(offset) = reply else { return JsValue::NULL };
+                let BatchReply::Offset(offset) = reply else {
+                    return JsValue::NULL;
+                };
                 (offset.0 as f64).into()
             },
         )
@@ -88,14 +102,31 @@ impl CopierHost {
 
     /// Appends the batches of a .log file with acks=all, without those that begin at the offsets `left_out`. Resolves with true
     /// if each batch got its old offset.
-    pub fn append(&self, topic: &str, partition: i32, log: Uint8Array, left_out: Vec<f64>) -> Promise {
+    pub fn append(
+        &self,
+        topic: &str,
+        partition: i32,
+        log: Uint8Array,
+        left_out: Vec<f64>,
+    ) -> Promise {
         let topic = TopicName::from(topic);
         let log = Bytes::from(log.to_vec());
         let left_out = offsets_of(left_out).collect();
         let batches = without(&log.slice(..log_end(&log)), &left_out);
-        self.engine.promise(BatchCall::Basic(CopierCall::Append { topic, partition, batches }), |reply| {
-            matches!(reply, BatchReply::Basic(CopierReply::Appended { offsets_kept: true })).into()
-        })
+        self.engine.promise(
+            BatchCall::Basic(CopierCall::Append {
+                topic,
+                partition,
+                batches,
+            }),
+            |reply| {
+                matches!(
+                    reply,
+                    BatchReply::Basic(CopierReply::Appended { offsets_kept: true })
+                )
+                .into()
+            },
+        )
     }
 
     /// Ends the transaction of the appends so far. Resolves when the partition has the marker.
@@ -111,23 +142,39 @@ impl CopierHost {
     /// Gets the producer id of the transactional id, and resolves with `[id, epoch]`. Without a timeout, batches are written
     /// at their base offsets and not in transactions: see `Writes`.
     pub fn init(&self, transaction_timeout_ms: Option<u32>) -> Promise {
-        let writes = transaction_timeout_ms.map(ms).map_or(Writes::AtBaseOffsets, Writes::InTransactions);
+        let writes = transaction_timeout_ms
+            .map(ms)
+            .map_or(Writes::AtBaseOffsets, Writes::InTransactions);
         self.engine.promise(BatchCall::Init(writes), |reply| {
-            let BatchReply::Producer(id, epoch) = reply else { return JsValue::NULL };
+            let BatchReply::Producer(id, epoch) = reply else {
+                return JsValue::NULL;
+            };
             Array::of2(&(id.0 as f64).into(), &epoch.0.into()).into()
         })
     }
 
     /// Commits the transaction of the appends so far, together with a group's offsets in some partitions.
-    pub fn commit(&self, group: String, topic: &str, partitions: Vec<i32>, offsets: Vec<f64>) -> Promise {
+    pub fn commit(
+        &self,
+        group: String,
+        topic: &str,
+        partitions: Vec<i32>,
+        offsets: Vec<f64>,
+    ) -> Promise {
         let offsets = partitions.into_iter().zip(offsets_of(offsets)).collect();
-        self.engine.done(BatchCall::Commit { group, topic: TopicName::from(topic), offsets })
+        self.engine.done(BatchCall::Commit {
+            group,
+            topic: TopicName::from(topic),
+            offsets,
+        })
     }
 
     /// Resolves when a partition may have committed records from its offset on, or after a second.
     pub fn poll(&self, topic: &str, offsets: Vec<f64>) -> Promise {
-        self.engine
-            .done(BatchCall::Poll { topic: TopicName::from(topic), offsets: offsets_of(offsets).collect() })
+        self.engine.done(BatchCall::Poll {
+            topic: TopicName::from(topic),
+            offsets: offsets_of(offsets).collect(),
+        })
     }
 
     /// Closes the connections.

@@ -18,7 +18,10 @@ use super::{ConsumerHost, clock};
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = keepStarts, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = keepStarts))]
 pub fn keep_starts(host: &ConsumerHost, earlier: &ConsumerHost) {
-    host.engine.machine.borrow_mut().keep_starts_of(&earlier.engine.machine.borrow());
+    host.engine
+        .machine
+        .borrow_mut()
+        .keep_starts_of(&earlier.engine.machine.borrow());
 }
 
 /// Resolves when the start of each assigned partition is known, or after `wait_ms`.
@@ -35,14 +38,20 @@ pub fn await_starts(host: &ConsumerHost, wait_ms: u32) -> Promise {
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = postponePartition))]
 pub fn postpone_partition(host: &ConsumerHost, topic: &str, partition: i32, pause_ms: u32) {
     let tp = TopicPartition::new(topic, partition);
-    host.engine.machine.borrow_mut().postpone(clock::now(), &tp, ms(pause_ms));
+    host.engine
+        .machine
+        .borrow_mut()
+        .postpone(clock::now(), &tp, ms(pause_ms));
 }
 
 /// Requests metadata at once.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = refreshMetadata, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = refreshMetadata))]
 pub fn refresh_metadata(host: &ConsumerHost) {
-    host.engine.machine.borrow_mut().refresh_metadata(clock::now());
+    host.engine
+        .machine
+        .borrow_mut()
+        .refresh_metadata(clock::now());
     host.engine.turn();
 }
 
@@ -50,7 +59,10 @@ pub fn refresh_metadata(host: &ConsumerHost) {
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = setPromptCommits, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = setPromptCommits))]
 pub fn set_prompt_commits(host: &ConsumerHost, is_prompt: bool) {
-    host.engine.machine.borrow_mut().set_prompt_commits(is_prompt);
+    host.engine
+        .machine
+        .borrow_mut()
+        .set_prompt_commits(is_prompt);
     host.engine.turn();
 }
 
@@ -58,7 +70,10 @@ pub fn set_prompt_commits(host: &ConsumerHost, is_prompt: bool) {
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = suspendConsumer, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = suspendConsumer))]
 pub fn suspend_consumer(host: &ConsumerHost, is_suspended: bool) {
-    host.engine.machine.borrow_mut().set_suspended(clock::now(), is_suspended);
+    host.engine
+        .machine
+        .borrow_mut()
+        .set_suspended(clock::now(), is_suspended);
     host.engine.turn();
 }
 
@@ -79,7 +94,11 @@ fn notice_object(notice: &ConsumerNotice) -> Option<JsValue> {
     let set_offset = |name, offset: &i64| set(&object, name, &offset.to_string().into());
 
     let kind = match notice {
-        ConsumerNotice::OffsetReset { partition, from, to } => {
+        ConsumerNotice::OffsetReset {
+            partition,
+            from,
+            to,
+        } => {
             set_place(partition);
             set_offset("offset", from);
             set_offset("to", to);

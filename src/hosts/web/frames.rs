@@ -18,10 +18,16 @@ const RESET_CLIENT_ID: &str = "tabmq-reset";
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = requestHead))]
 pub fn request_head(head: &[u8]) -> Option<Array> {
     let mut header = head.get(LENGTH_BYTES..)?;
-    let (key, version, id) =
-        (header.try_get_i16().ok()?, header.try_get_i16().ok()?, header.try_get_i32().ok()?);
+    let (key, version, id) = (
+        header.try_get_i16().ok()?,
+        header.try_get_i16().ok()?,
+        header.try_get_i32().ok()?,
+    );
     let name = ApiKey::try_from(key).map_or_else(|()| key.to_string(), |key| format!("{key:?}"));
-    Some(Array::of2(&id.into(), &format!("{name}(key: {key}, version: {version})").into()))
+    Some(Array::of2(
+        &id.into(),
+        &format!("{name}(key: {key}, version: {version})").into(),
+    ))
 }
 
 /// The correlation id in the first 8 bytes of a response's frame.
@@ -49,18 +55,28 @@ pub fn quotas_removal(response: Vec<u8>) -> Result<Option<Vec<u8>>, Error> {
         return Err(Error::new("The broker's list of quotas is malformed"));
     };
     let entries = found.entries.into_iter().flatten().map(|entry| {
-        let entity = entry
-            .entity
+        let entity = entry.entity.into_iter().map(|it| EntityData {
+            entity_type: it.entity_type,
+            entity_name: it.entity_name,
+        });
+        let ops = entry
+            .values
             .into_iter()
-            .map(|it| EntityData { entity_type: it.entity_type, entity_name: it.entity_name });
-        let ops = entry.values.into_iter().map(|it| OpData::default().with_key(it.key).with_remove(true));
-        EntryData { entity: entity.collect(), ops: ops.collect() }
+            .map(|it| OpData::default().with_key(it.key).with_remove(true));
+        EntryData {
+            entity: entity.collect(),
+            ops: ops.collect(),
+        }
     });
     let removal = AlterClientQuotasRequest::default().with_entries(entries.collect());
-    (!removal.entries.is_empty()).then(|| frame(removal.into())).transpose()
+    (!removal.entries.is_empty())
+        .then(|| frame(removal.into()))
+        .transpose()
 }
 
 fn frame(request: Request) -> Result<Vec<u8>, Error> {
     let frame = encode_request(QUOTAS_VERSION, 0, Some(RESET_CLIENT_ID), request);
-    frame.map(Vec::from).map_err(|error| Error::new(&error.to_string()))
+    frame
+        .map(Vec::from)
+        .map_err(|error| Error::new(&error.to_string()))
 }

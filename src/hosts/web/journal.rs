@@ -5,14 +5,18 @@ use js_sys::{Array, Object, Uint8Array};
 use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsError, JsValue};
 
-use tabmq_files::journal::{FENCE_KEY, Index, Marker, Negotiation, QueueKind, check_topic, topic_settings};
+use tabmq_files::journal::{
+    FENCE_KEY, Index, Marker, Negotiation, QueueKind, check_topic, topic_settings,
+};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 
 use super::client::set;
 
 fn object(fields: &[(&str, JsValue)]) -> JsValue {
     let object = Object::new();
-    fields.iter().for_each(|(name, value)| set(&object, name, value));
+    fields
+        .iter()
+        .for_each(|(name, value)| set(&object, name, value));
     object.into()
 }
 
@@ -43,7 +47,11 @@ impl JobsWithFiles {
     /// `{ message, token, bodyBytes }` of each job.
     pub fn all(&self) -> Array {
         let job = |(id, token, bytes): (u64, &str, u32)| {
-            object(&[("message", (id as f64).into()), ("token", token.into()), ("bodyBytes", bytes.into())])
+            object(&[
+                ("message", (id as f64).into()),
+                ("token", token.into()),
+                ("bodyBytes", bytes.into()),
+            ])
         };
         self.0.all().map(job).collect()
     }
@@ -51,7 +59,9 @@ impl JobsWithFiles {
     /// `{ key, value }` of the records that give a message its files.
     pub fn records(&self, message: f64, files: &[u8]) -> Array {
         let records = self.0.records(message as u64, files).into_iter().flatten();
-        records.map(|(key, value)| object(&[("key", bytes(&key)), ("value", bytes(&value))])).collect()
+        records
+            .map(|(key, value)| object(&[("key", bytes(&key)), ("value", bytes(&value))]))
+            .collect()
     }
 }
 
@@ -71,7 +81,9 @@ impl JournalIndex {
 
     /// Adds the batches of a fetch at `next`.
     pub fn add(&mut self, batches: Vec<u8>) -> Result<(), JsError> {
-        self.0.add(&Bytes::from(batches), i64::MAX).map_err(|error| JsError::new(&error.to_string()))
+        self.0
+            .add(&Bytes::from(batches), i64::MAX)
+            .map_err(|error| JsError::new(&error.to_string()))
     }
 
     /// The offset to read next.
@@ -95,8 +107,14 @@ impl JournalIndex {
             ("isNewer", self.0.is_newer.into()),
             ("hasHoles", self.0.has_holes.into()),
             ("hasOnlyDefaults", self.0.has_only_defaults().into()),
-            ("jobsWithFiles", (self.0.jobs_with_files.len() as f64).into()),
-            ("markers", Array::from_iter(self.0.markers.iter().map(marker)).into()),
+            (
+                "jobsWithFiles",
+                (self.0.jobs_with_files.len() as f64).into(),
+            ),
+            (
+                "markers",
+                Array::from_iter(self.0.markers.iter().map(marker)).into(),
+            ),
         ])
     }
 
@@ -127,7 +145,10 @@ impl JournalIndex {
                 ("queue", (position.queue as f64).into()),
                 ("partition", position.partition.0.into()),
                 ("offset", (offset.0 as f64).into()),
-                ("topicId", (!topic.0.is_nil()).then(|| topic.0.to_string()).into()),
+                (
+                    "topicId",
+                    (!topic.0.is_nil()).then(|| topic.0.to_string()).into(),
+                ),
             ]))
         }))
     }
@@ -145,7 +166,10 @@ impl JournalIndex {
     pub fn difference(&self, source: &JournalIndex) -> JsValue {
         let difference = self.0.difference(&source.0);
         let extra = Array::from_iter(difference.extra.iter().map(|key| bytes(key)));
-        object(&[("missing", (difference.missing as f64).into()), ("extra", extra.into())])
+        object(&[
+            ("missing", (difference.missing as f64).into()),
+            ("extra", extra.into()),
+        ])
     }
 }
 
@@ -174,7 +198,12 @@ pub fn journal_batch(records: Vec<JsValue>, timestamp_ms: f64) -> Result<JsValue
             js_sys::Reflect::get(record, &name.into())
                 .map(|found| found.is_object().then(|| Uint8Array::from(found).to_vec()))
         };
-        builder.push(timestamp_ms as i64, field("key")?.as_deref(), field("value")?.as_deref(), &[]);
+        builder.push(
+            timestamp_ms as i64,
+            field("key")?.as_deref(),
+            field("value")?.as_deref(),
+            &[],
+        );
     }
     Ok(bytes(&builder.build()))
 }
@@ -183,8 +212,15 @@ pub fn journal_batch(records: Vec<JsValue>, timestamp_ms: f64) -> Result<JsValue
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = checkJournalTopic, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = checkJournalTopic))]
 pub fn check_journal_topic(partitions: usize, names: Vec<String>, values: Vec<String>) -> JsValue {
-    match check_topic(partitions, |name| values.get(names.iter().position(|own| own == name)?).cloned()) {
-        Ok(warnings) => object(&[("warnings", Array::from_iter(warnings.iter().map(JsValue::from)).into())]),
+    match check_topic(partitions, |name| {
+        values
+            .get(names.iter().position(|own| own == name)?)
+            .cloned()
+    }) {
+        Ok(warnings) => object(&[(
+            "warnings",
+            Array::from_iter(warnings.iter().map(JsValue::from)).into(),
+        )]),
         Err(error) => object(&[("error", error.into())]),
     }
 }
@@ -205,20 +241,39 @@ impl TopicNegotiation {
 
     /// See `Negotiation::for_copy`.
     #[wasm_bindgen(js_name = forCopy)]
-    pub fn for_copy(brokers: i16, factor: i16, keeps: bool, names: Vec<String>, values: Vec<String>) -> Self {
-        Self(Negotiation::for_copy(brokers, factor, keeps, &names.into_iter().zip(values).collect()))
+    pub fn for_copy(
+        brokers: i16,
+        factor: i16,
+        keeps: bool,
+        names: Vec<String>,
+        values: Vec<String>,
+    ) -> Self {
+        Self(Negotiation::for_copy(
+            brokers,
+            factor,
+            keeps,
+            &names.into_iter().zip(values).collect(),
+        ))
     }
 
     /// `{ replicationFactor, configs }` to try next.
     pub fn attempt(&self) -> JsValue {
         let (attempt, configs) = (self.0.attempt(), Object::new());
-        attempt.configs.iter().for_each(|(name, value)| set(&configs, name, &value.into()));
-        object(&[("replicationFactor", attempt.replication_factor.into()), ("configs", configs.into())])
+        attempt
+            .configs
+            .iter()
+            .for_each(|(name, value)| set(&configs, name, &value.into()));
+        object(&[
+            ("replicationFactor", attempt.replication_factor.into()),
+            ("configs", configs.into()),
+        ])
     }
 
     /// The cluster has accepted the attempt. Returns the journal's warnings if that was the last one.
     pub fn accepted(&mut self) -> Option<Vec<String>> {
-        self.0.accepted().then(|| self.0.warnings(tabmq_files::journal::TOPIC))
+        self.0
+            .accepted()
+            .then(|| self.0.warnings(tabmq_files::journal::TOPIC))
     }
 
     /// The cluster has refused the attempt. Returns its reasons if the topic can't be created.

@@ -11,10 +11,13 @@ thread_local! {
 /// The string of a text that is often needed.
 pub fn name(text: &'static str) -> JsValue {
     KNOWN.with_borrow_mut(|known| {
-        let at = known.iter().position(|(other, _)| *other == text).unwrap_or_else(|| {
-            known.push((text, JsValue::from_str(text)));
-            known.len() - 1
-        });
+        let at = known
+            .iter()
+            .position(|(other, _)| *other == text)
+            .unwrap_or_else(|| {
+                known.push((text, JsValue::from_str(text)));
+                known.len() - 1
+            });
         known[at].1.clone()
     })
 }

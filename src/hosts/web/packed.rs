@@ -51,8 +51,16 @@ impl Calls {
         let count = numbers.next().unwrap_or_default() as usize;
         let cancelled = numbers.by_ref().take(count).map(|id| id as u64).collect();
 
-        let reader = Reader { bytes: Bytes::from(bytes.to_vec()), numbers };
-        Calls { reader, names, has_backlog, cancelled }
+        let reader = Reader {
+            bytes: Bytes::from(bytes.to_vec()),
+            numbers,
+        };
+        Calls {
+            reader,
+            names,
+            has_backlog,
+            cancelled,
+        }
     }
 
     /// The next call. `Some(None)` if the numbers don't match the bytes.
@@ -63,17 +71,34 @@ impl Calls {
 
     fn call(&mut self, id: u64) -> Option<Call> {
         let numbers = &mut self.reader.numbers;
-        let (acks, compression) = (numbers.next()? as i16, Compression::from_bits(numbers.next()? as i16)?);
+        let (acks, compression) = (
+            numbers.next()? as i16,
+            Compression::from_bits(numbers.next()? as i16)?,
+        );
         let timeout = numbers.next()?;
         let timeout = (!timeout.is_nan()).then(|| Duration::from_millis(timeout as u64));
         let waited = Duration::from_millis(numbers.next()? as u64);
         let count = numbers.next()?;
-        let topics = (0..count as usize).map(|_| self.topic()).collect::<Option<_>>()?;
-        Some(Call { id, waited, send: ProducerCall::Send { topics, acks, compression, timeout } })
+        let topics = (0..count as usize)
+            .map(|_| self.topic())
+            .collect::<Option<_>>()?;
+        Some(Call {
+            id,
+            waited,
+            send: ProducerCall::Send {
+                topics,
+                acks,
+                compression,
+                timeout,
+            },
+        })
     }
 
     fn topic(&mut self) -> Option<(TopicName, Vec<ProducerRecord>)> {
-        let name = self.names.get(self.reader.numbers.next()? as usize)?.clone();
+        let name = self
+            .names
+            .get(self.reader.numbers.next()? as usize)?
+            .clone();
         let count = self.reader.numbers.next()? as usize;
         // `collect` would reserve room for four records, and most calls have one.
         let mut records = Vec::with_capacity(count.min(self.reader.numbers.len()));
@@ -92,13 +117,19 @@ struct Reader {
 impl Reader {
     fn record(&mut self) -> Option<ProducerRecord> {
         let (partition, timestamp) = (self.numbers.next()?, self.numbers.next()?);
-        let (key, value, headers) = (self.numbers.next()?, self.numbers.next()?, self.numbers.next()?);
+        let (key, value, headers) = (
+            self.numbers.next()?,
+            self.numbers.next()?,
+            self.numbers.next()?,
+        );
         Some(ProducerRecord {
             partition: (!partition.is_nan()).then_some(partition as i32),
             timestamp: (!timestamp.is_nan()).then_some(timestamp as i64),
             key: self.take(key)?,
             value: self.take(value)?,
-            headers: (0..headers as usize).map(|_| self.header()).collect::<Option<_>>()?,
+            headers: (0..headers as usize)
+                .map(|_| self.header())
+                .collect::<Option<_>>()?,
         })
     }
 
@@ -114,19 +145,27 @@ impl Reader {
     fn header(&mut self) -> Option<RecordHeader> {
         let (name, value) = (self.numbers.next()?, self.numbers.next()?);
         let name = self.take(name)?.unwrap_or_default();
-        Some((String::from_utf8_lossy(&name).into_owned(), self.take(value)?))
+        Some((
+            String::from_utf8_lossy(&name).into_owned(),
+            self.take(value)?,
+        ))
     }
 }
 
 /// Packs the records of one partition for `packed.js`.
 pub fn pack(records: &[Record]) -> (Uint8Array, Float64Array) {
-    let mut writer = Writer { bytes: Vec::new(), numbers: Vec::with_capacity(records.len() * NUMBERS) };
+    let mut writer = Writer {
+        bytes: Vec::new(),
+        numbers: Vec::with_capacity(records.len() * NUMBERS),
+    };
     let sizes = records.iter().map(|record| {
         record.key.as_ref().map_or(0, Bytes::len) + record.value.as_ref().map_or(0, Bytes::len)
     });
     writer.bytes.reserve(sizes.sum());
     for record in records {
-        writer.numbers.extend([record.offset.0 as f64, record.timestamp as f64]);
+        writer
+            .numbers
+            .extend([record.offset.0 as f64, record.timestamp as f64]);
         writer.put(record.key.as_deref());
         writer.put(record.value.as_deref());
         writer.numbers.push(record.headers.len() as f64);
@@ -135,7 +174,10 @@ pub fn pack(records: &[Record]) -> (Uint8Array, Float64Array) {
             writer.put(value.as_deref());
         }
     }
-    (Uint8Array::from(writer.bytes.as_slice()), Float64Array::from(writer.numbers.as_slice()))
+    (
+        Uint8Array::from(writer.bytes.as_slice()),
+        Float64Array::from(writer.numbers.as_slice()),
+    )
 }
 
 struct Writer {
@@ -145,7 +187,8 @@ struct Writer {
 
 impl Writer {
     fn put(&mut self, bytes: Option<&[u8]>) {
-        self.numbers.push(bytes.map_or(-1.0, |bytes| bytes.len() as f64));
+        self.numbers
+            .push(bytes.map_or(-1.0, |bytes| bytes.len() as f64));
         self.bytes.extend_from_slice(bytes.unwrap_or_default());
     }
 }

@@ -28,17 +28,33 @@ impl CopierHost {
     /// where `from` is the offset at which the fetch began. See `Chunk`.
     #[wasm_bindgen(js_name = readChunk)]
     pub fn read_chunk(&self, given: &JsValue) -> Result<Promise, JsValue> {
-        let (start, end) = (position(given, "start")?, Offset(field::<f64>(given, "end")? as i64));
-        let codec =
-            field::<Option<i32>>(given, "codec")?.and_then(|bits| Compression::from_bits(bits as i16));
-        let packing = Packing { batch_bytes_max: field(given, "batchBytesMax")?, codec };
+        let (start, end) = (
+            position(given, "start")?,
+            Offset(field::<f64>(given, "end")? as i64),
+        );
+        let codec = field::<Option<i32>>(given, "codec")?
+            .and_then(|bits| Compression::from_bits(bits as i16));
+        let packing = Packing {
+            batch_bytes_max: field(given, "batchBytesMax")?,
+            codec,
+        };
         let log = Log::new(self, given, end)?;
         Ok(future_to_promise(async move {
             let fetched = log.fetch(start.source).await?;
-            let chunk = packing.pack(&fetched, start.target).map_err(|error| log.damage(&error))?;
+            let chunk = packing
+                .pack(&fetched, start.target)
+                .map_err(|error| log.damage(&error))?;
             let object = Object::new();
             set(&object, "bytes", &Uint8Array::from(&chunk.bytes[..]));
-            set(&object, "ends", &chunk.ends.into_iter().map(position_object).collect::<Array>());
+            set(
+                &object,
+                "ends",
+                &chunk
+                    .ends
+                    .into_iter()
+                    .map(position_object)
+                    .collect::<Array>(),
+            );
             set(&object, "from", &number(fetched.offsets.start));
             set(&object, "next", &number(chunk.next));
             Ok(object.into())
@@ -66,19 +82,32 @@ impl CopierHost {
             removable_before: field::<f64>(given, "removableBefore")? as i64,
             keeps_timestamps: field(given, "keepsTimestamps")?,
         };
-        let logs = [Log::new(self, given, end.source)?, Log::new(target, given, end.target)?];
+        let logs = [
+            Log::new(self, given, end.source)?,
+            Log::new(target, given, end.target)?,
+        ];
         Ok(future_to_promise(async move {
             let mut comparison = Comparison::new(start, end, goal, rules);
             let mut lost = None;
             // Both clusters prepare their next response while this thread compares.
-            let mut ahead = [logs[0].fetch_ahead(start.source), logs[1].fetch_ahead(start.target)];
-            while let Step::Fetch(side, _) = comparison.step().map_err(|error| logs[0].damage(&error))? {
+            let mut ahead = [
+                logs[0].fetch_ahead(start.source),
+                logs[1].fetch_ahead(start.target),
+            ];
+            while let Step::Fetch(side, _) =
+                comparison.step().map_err(|error| logs[0].damage(&error))?
+            {
                 let at = usize::from(side == Side::Target);
-                let fetched = (&mut ahead[at]).await.map_err(|_| "no fetch is under way")??;
+                let fetched = (&mut ahead[at])
+                    .await
+                    .map_err(|_| "no fetch is under way")??;
                 ahead[at] = logs[at].fetch_ahead(fetched.offsets.end);
                 lost = lost.or(fetched.lost.filter(|_| side == Side::Source));
                 comparison.feed(side, fetched);
-                on_progress.call1(&JsValue::NULL, &(comparison.outcome().records as f64).into())?;
+                on_progress.call1(
+                    &JsValue::NULL,
+                    &(comparison.outcome().records as f64).into(),
+                )?;
             }
             Ok(outcome_object(comparison.outcome(), lost))
         }))
@@ -97,12 +126,24 @@ struct Log {
 impl Log {
     fn new(host: &CopierHost, given: &JsValue, end: Offset) -> Result<Self, JsValue> {
         let (topic, partition) = (field(given, "topic")?, field(given, "partition")?);
-        Ok(Self { engine: Rc::clone(&host.engine), topic, partition, end })
+        Ok(Self {
+            engine: Rc::clone(&host.engine),
+            topic,
+            partition,
+            end,
+        })
     }
 
     async fn fetch(&self, start: Offset) -> Result<Committed, JsValue> {
-        let offsets = Range { start, end: self.end };
-        let call = BatchCall::ReadCommitted { topic: self.topic.clone(), partition: self.partition, offsets };
+        let offsets = Range {
+            start,
+            end: self.end,
+        };
+        let call = BatchCall::ReadCommitted {
+            topic: self.topic.clone(),
+            partition: self.partition,
+            offsets,
+        };
         match Rc::clone(&self.engine).call(call).await? {
             BatchReply::Committed(fetched) => Ok(fetched),
             _ => Err("a read has another result".into()),
@@ -121,7 +162,9 @@ impl Log {
     }
 
     fn damage(&self, error: &BatchError) -> JsValue {
-        let Self { topic, partition, .. } = self;
+        let Self {
+            topic, partition, ..
+        } = self;
         js_sys::Error::new(&format!(
             "A batch in partition {partition} of topic '{topic}' is damaged: {error}"
         ))
@@ -132,7 +175,10 @@ impl Log {
 fn position(given: &JsValue, name: &str) -> Result<Position, JsValue> {
     let object = js_sys::Reflect::get(given, &name.into())?;
     let offset = |name| field::<f64>(&object, name).map(|offset| Offset(offset as i64));
-    Ok(Position { source: offset("source")?, target: offset("target")? })
+    Ok(Position {
+        source: offset("source")?,
+        target: offset("target")?,
+    })
 }
 
 fn number(offset: Offset) -> JsValue {
@@ -145,8 +191,16 @@ fn position_object(position: Position) -> JsValue {
 
 fn offsets_object(source: Option<Offset>, target: Option<Offset>) -> JsValue {
     let object = Object::new();
-    set(&object, "source", &source.map_or(JsValue::UNDEFINED, number));
-    set(&object, "target", &target.map_or(JsValue::UNDEFINED, number));
+    set(
+        &object,
+        "source",
+        &source.map_or(JsValue::UNDEFINED, number),
+    );
+    set(
+        &object,
+        "target",
+        &target.map_or(JsValue::UNDEFINED, number),
+    );
     object.into()
 }
 
@@ -161,7 +215,16 @@ fn outcome_object(outcome: &Outcome, lost: Option<Offset>) -> JsValue {
     set(&object, "records", &(outcome.records as f64).into());
     set(&object, "gone", &(outcome.gone as f64).into());
     set(&object, "matched", &position_object(outcome.matched));
-    set(&object, "translated", &outcome.translated.iter().copied().map(number).collect::<Array>());
+    set(
+        &object,
+        "translated",
+        &outcome
+            .translated
+            .iter()
+            .copied()
+            .map(number)
+            .collect::<Array>(),
+    );
     set(&object, "difference", &difference);
     set(&object, "lost", &lost.map_or(JsValue::UNDEFINED, number));
     object.into()

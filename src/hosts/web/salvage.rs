@@ -20,7 +20,12 @@ extern "C" {
     #[wasm_bindgen(method, catch)]
     async fn read(this: &SalvageIo, blob: u32, from: u32, to: u32) -> Result<JsValue, JsValue>;
     #[wasm_bindgen(method, catch)]
-    async fn write(this: &SalvageIo, topic: &str, path: &str, bytes: Uint8Array) -> Result<JsValue, JsValue>;
+    async fn write(
+        this: &SalvageIo,
+        topic: &str,
+        path: &str,
+        bytes: Uint8Array,
+    ) -> Result<JsValue, JsValue>;
 }
 
 /// `StoredBroker` of `www/sdk/salvage/salvage.js`.
@@ -41,9 +46,14 @@ struct JsHost {
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = salvageStored, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = salvageStored))]
 pub async fn salvage_stored(brokers: JsValue, io: SalvageIo) -> Result<JsValue, JsValue> {
-    let host = JsHost { io, error: Cell::default() };
-    let report =
-        host.run(serde_wasm_bindgen::from_value(brokers)?).await.map_err(|Stopped| host.error.take())?;
+    let host = JsHost {
+        io,
+        error: Cell::default(),
+    };
+    let report = host
+        .run(serde_wasm_bindgen::from_value(brokers)?)
+        .await
+        .map_err(|Stopped| host.error.take())?;
     // With maps, because a topic may be called `__proto__`.
     Ok(report.serialize(&serde_wasm_bindgen::Serializer::new())?)
 }
@@ -51,10 +61,20 @@ pub async fn salvage_stored(brokers: JsValue, io: SalvageIo) -> Result<JsValue, 
 impl JsHost {
     async fn run(&self, brokers: Vec<StoredBroker>) -> Result<Report, Stopped> {
         let mut survey = Survey::default();
-        for StoredBroker { id, index, files, rows } in brokers {
+        for StoredBroker {
+            id,
+            index,
+            files,
+            rows,
+        } in brokers
+        {
             match rows {
                 Some(rows) => survey.add_database(self, BrokerId(id), &rows).await?,
-                None => survey.add_folder(self, BrokerId(id), index, &files.unwrap_or_default()).await?,
+                None => {
+                    survey
+                        .add_folder(self, BrokerId(id), index, &files.unwrap_or_default())
+                        .await?
+                }
             }
         }
         salvage(self, survey).await
@@ -68,11 +88,19 @@ impl JsHost {
 
 impl Host for JsHost {
     async fn read(&self, blob: Blob, range: Range<u32>) -> Result<Bytes, Stopped> {
-        let bytes = self.io.read(blob.0, range.start, range.end).await.map_err(|error| self.stop(error))?;
+        let bytes = self
+            .io
+            .read(blob.0, range.start, range.end)
+            .await
+            .map_err(|error| self.stop(error))?;
         Ok(bytes.unchecked_into::<Uint8Array>().to_vec().into())
     }
 
     async fn write(&self, topic: &str, path: &str, bytes: &[u8]) -> Result<(), Stopped> {
-        self.io.write(topic, path, bytes.into()).await.map(drop).map_err(|error| self.stop(error))
+        self.io
+            .write(topic, path, bytes.into())
+            .await
+            .map(drop)
+            .map_err(|error| self.stop(error))
     }
 }

@@ -9,7 +9,8 @@ use wasm_bindgen::prelude::wasm_bindgen;
 use tabmq_base::rng::Rng;
 use tabmq_base::types::TopicName;
 use tabmq_client::{
-    CallId, Client, ClientInput, Outcome, ShareBatch, ShareCall, ShareConsumer, ShareOptions, ShareReply,
+    CallId, Client, ClientInput, Outcome, ShareBatch, ShareCall, ShareConsumer, ShareOptions,
+    ShareReply,
 };
 
 use super::args::{FromJs, field};
@@ -57,7 +58,10 @@ impl ShareConsumerHost {
 
     /// Adds topics to the subscription.
     pub fn subscribe(&self, topics: Vec<String>) -> Promise {
-        let topics = topics.iter().map(|topic| TopicName::from(topic.as_str())).collect();
+        let topics = topics
+            .iter()
+            .map(|topic| TopicName::from(topic.as_str()))
+            .collect();
         self.engine.done(ShareCall::Subscribe(topics))
     }
 
@@ -71,10 +75,20 @@ impl ShareConsumerHost {
     #[wasm_bindgen(unchecked_return_type = "Promise<any[]>")]
     pub fn poll(&self, records_max: usize, reserve: i32, wait_ms: u32) -> Promise {
         self.engine.machine.borrow_mut().reserve(reserve);
-        self.engine.promise(ShareCall::Poll { records_max, wait: ms(wait_ms) }, |reply| match reply {
-            ShareReply::Batches(batches) => batches.iter().map(share_batch_object).collect::<Array>().into(),
-            ShareReply::Done => Array::new().into(),
-        })
+        self.engine.promise(
+            ShareCall::Poll {
+                records_max,
+                wait: ms(wait_ms),
+            },
+            |reply| match reply {
+                ShareReply::Batches(batches) => batches
+                    .iter()
+                    .map(share_batch_object)
+                    .collect::<Array>()
+                    .into(),
+                ShareReply::Done => Array::new().into(),
+            },
+        )
     }
 
     /// See `ShareConsumer::waiting`.
@@ -85,7 +99,11 @@ impl ShareConsumerHost {
     /// The name of the error that the consumer is retrying.
     #[wasm_bindgen(js_name = lastError)]
     pub fn last_error(&self) -> Option<String> {
-        self.engine.machine.borrow().last_error().map(tabmq_protocol::error::wire_name)
+        self.engine
+            .machine
+            .borrow()
+            .last_error()
+            .map(tabmq_protocol::error::wire_name)
     }
 
     /// See `ShareConsumer::is_locked`.
@@ -97,17 +115,28 @@ impl ShareConsumerHost {
     /// The handler has finished a record. `outcome`: 1 accepts it, 2 releases it, 3 rejects it.
     pub fn finish(&self, delivery: f64, outcome: u8) {
         let outcome = outcome_of(outcome);
-        self.engine.tell_often(ShareCall::Finish { delivery: delivery as u64, outcome });
+        self.engine.tell_often(ShareCall::Finish {
+            delivery: delivery as u64,
+            outcome,
+        });
     }
 
     /// As `finish` for `count` consecutive deliveries, which are all accepted.
     pub fn accept(&self, first: f64, count: u32) {
         let now = clock::now();
-        let mut calls = (first as u64..first as u64 + u64::from(count))
-            .map(|delivery| ShareCall::Finish { delivery, outcome: Outcome::Accept });
-        let Some(last) = calls.next_back() else { return };
+        let mut calls =
+            (first as u64..first as u64 + u64::from(count)).map(|delivery| ShareCall::Finish {
+                delivery,
+                outcome: Outcome::Accept,
+            });
+        let Some(last) = calls.next_back() else {
+            return;
+        };
         for call in calls {
-            self.engine.machine.borrow_mut().take(now, ClientInput::Call(CallId(0), call));
+            self.engine
+                .machine
+                .borrow_mut()
+                .take(now, ClientInput::Call(CallId(0), call));
         }
         self.engine.tell_often(last);
     }
@@ -115,7 +144,10 @@ impl ShareConsumerHost {
     /// As `finish`, but resolves when the broker has stored it. `outcome` 4 extends the record's lock.
     pub fn acknowledge(&self, delivery: f64, outcome: u8) -> Promise {
         let outcome = outcome_of(outcome);
-        self.engine.done(ShareCall::Acknowledge { delivery: delivery as u64, outcome })
+        self.engine.done(ShareCall::Acknowledge {
+            delivery: delivery as u64,
+            outcome,
+        })
     }
 
     /// The page is being closed: acknowledges and leaves the group without waiting for responses.
@@ -145,7 +177,11 @@ fn outcome_of(number: u8) -> Outcome {
 
 fn share_batch_object(batch: &ShareBatch) -> JsValue {
     let object = Object::from(batch_object(&batch.batch));
-    set(&object, "firstDelivery", &(batch.first_delivery as f64).into());
+    set(
+        &object,
+        "firstDelivery",
+        &(batch.first_delivery as f64).into(),
+    );
     set(&object, "deliveryCount", &batch.delivery_count.into());
     object.into()
 }

@@ -37,7 +37,10 @@ impl Timer {
                 tick(&owner);
             }
         };
-        Rc::new(Timer { pending: RefCell::default(), tick: Box::new(tick) })
+        Rc::new(Timer {
+            pending: RefCell::default(),
+            tick: Box::new(tick),
+        })
     }
 
     /// If the deadline moves back, the old timeout stays, and its tick leads to the next one: cheaper than a new timeout in

@@ -11,7 +11,9 @@ use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_base::types::{Offset, PartitionIndex, TopicName};
-use tabmq_client::{BatchCall, BatchClient, BatchReply, Bound, CopierCall, CopierReply, ReadBatches};
+use tabmq_client::{
+    BatchCall, BatchClient, BatchReply, Bound, CopierCall, CopierReply, ReadBatches,
+};
 use tabmq_files::{FileError, PartitionWriter, Piece, TopicReader};
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::marker::is_filler;
@@ -71,7 +73,13 @@ impl PartitionExport {
             (None, Some(_)) => return Ok(None),
         };
         let (topic, partition) = (self.topic.clone(), self.partition);
-        let call = CopierCall::Read { topic, partition, from, bytes_max: None, patience: None };
+        let call = CopierCall::Read {
+            topic,
+            partition,
+            from,
+            bytes_max: None,
+            patience: None,
+        };
         let reply = Rc::clone(&self.engine).call(BatchCall::Basic(call)).await?;
         let BatchReply::Basic(CopierReply::Read(ReadBatches { bytes, from, .. })) = reply else {
             return Ok(None);
@@ -80,7 +88,10 @@ impl PartitionExport {
         self.note_gaps(&bytes, from, known_end);
         let end = match known_end {
             Some(end) if !self.had_gap.get() => end,
-            _ => self.high_watermark().await?.max(known_end.unwrap_or_default()),
+            _ => self
+                .high_watermark()
+                .await?
+                .max(known_end.unwrap_or_default()),
         };
         self.end.set(Some(end));
         let mut writer = writer.unwrap_or_else(|| {
@@ -88,7 +99,12 @@ impl PartitionExport {
             PartitionWriter::new(self.topic.clone(), partition, from, self.segment_bytes)
         });
         let mut pieces = writer.write(&bytes, end).map_err(|error| {
-            let place = format!("{}-{} from offset {}", self.topic, self.partition, writer.next_offset());
+            let place = format!(
+                "{}-{} from offset {}",
+                self.topic,
+                self.partition,
+                writer.next_offset()
+            );
             js_sys::Error::new(&format!("{place}: {error}"))
         })?;
         let start = self.read.get().map_or(from, |(start, _)| start);
@@ -106,7 +122,11 @@ impl PartitionExport {
     /// A new leader's fetch responses can have a high watermark below acknowledged records, but ListOffsets can't (KIP-207).
     async fn high_watermark(&self) -> Result<Offset, JsValue> {
         let (topic, partition) = (self.topic.clone(), self.partition);
-        let call = BatchCall::ListOffset { topic, partition, bound: Bound::HighWatermark };
+        let call = BatchCall::ListOffset {
+            topic,
+            partition,
+            bound: Bound::HighWatermark,
+        };
         match Rc::clone(&self.engine).call(call).await? {
             BatchReply::Offset(offset) => Ok(offset),
             _ => Err(js_sys::Error::new("ListOffsets has returned no offset").into()),
@@ -125,7 +145,10 @@ impl PartitionExport {
                 self.had_gap.set(true);
             }
             if is_filler(&header) {
-                self.holes.borrow().push(&Array::of2(&(expected.0 as f64).into(), &(next.0 as f64).into()));
+                self.holes.borrow().push(&Array::of2(
+                    &(expected.0 as f64).into(),
+                    &(next.0 as f64).into(),
+                ));
             }
         }
     }
@@ -136,7 +159,11 @@ impl PartitionExport {
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = exportProgress))]
 pub fn export_progress(source: &PartitionExport) -> Object {
     let (object, (start, next)) = (Object::new(), source.read.get().unwrap_or_default());
-    for (name, offset) in [("start", start), ("next", next), ("end", source.end.get().unwrap_or_default())] {
+    for (name, offset) in [
+        ("start", start),
+        ("next", next),
+        ("end", source.end.get().unwrap_or_default()),
+    ] {
         set(&object, name, &(offset.0 as f64).into());
     }
     set(&object, "hadGap", &source.had_gap.get().into());
@@ -170,19 +197,32 @@ impl FilesReader {
     /// A reader without files.
     #[wasm_bindgen(constructor)]
     pub fn new(ignores_indexes: bool) -> FilesReader {
-        let reader = if ignores_indexes { TopicReader::without_indexes() } else { TopicReader::default() };
-        FilesReader { reader: RefCell::new(reader) }
+        let reader = if ignores_indexes {
+            TopicReader::without_indexes()
+        } else {
+            TopicReader::default()
+        };
+        FilesReader {
+            reader: RefCell::new(reader),
+        }
     }
 
     /// Reads one file, or the part of a .log file that begins at `from`. Throws `{ file, at, message }`.
     pub fn read(&self, path: &str, bytes: &Uint8Array, from: usize) -> Result<(), JsValue> {
         let bytes = Bytes::from(bytes.to_vec());
-        self.reader.borrow_mut().read_part(path, from, &bytes).map_err(|error| file_error(&error))
+        self.reader
+            .borrow_mut()
+            .read_part(path, from, &bytes)
+            .map_err(|error| file_error(&error))
     }
 
     /// Returns `{ topic, batchBytesMax, partitions: [{ logs, start, records, leftOut }] }`. Throws `{ file, at, message }`.
     pub fn finish(&self) -> Result<JsValue, JsValue> {
-        let facts = self.reader.take().finish().map_err(|error| file_error(&error))?;
+        let facts = self
+            .reader
+            .take()
+            .finish()
+            .map_err(|error| file_error(&error))?;
         let partitions: Array = facts
             .partitions
             .iter()
@@ -192,14 +232,22 @@ impl FilesReader {
                 set(&object, "logs", &logs);
                 set(&object, "start", &(partition.start.0 as f64).into());
                 set(&object, "records", &(partition.records as f64).into());
-                let left_out: Vec<f64> = partition.left_out.iter().map(|base| base.0 as f64).collect();
+                let left_out: Vec<f64> = partition
+                    .left_out
+                    .iter()
+                    .map(|base| base.0 as f64)
+                    .collect();
                 set(&object, "leftOut", &Float64Array::from(&left_out[..]));
                 object
             })
             .collect();
         let object = Object::new();
         set(&object, "topic", &facts.topic.as_str().into());
-        set(&object, "batchBytesMax", &(facts.batch_bytes_max as f64).into());
+        set(
+            &object,
+            "batchBytesMax",
+            &(facts.batch_bytes_max as f64).into(),
+        );
         set(&object, "partitions", &partitions);
         Ok(object.into())
     }

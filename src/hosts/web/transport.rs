@@ -80,7 +80,11 @@ impl PeerLink {
 
     /// True if frames that this end sends have no faults.
     pub fn is_sound(&self) -> bool {
-        let LinkFaults { cut, delay_ms, loss_ratio } = self.faults.get();
+        let LinkFaults {
+            cut,
+            delay_ms,
+            loss_ratio,
+        } = self.faults.get();
         !cut && delay_ms == 0 && loss_ratio == 0.0
     }
 
@@ -158,5 +162,9 @@ fn read(data: &JsValue) -> Option<(Lane, bool, Bytes)> {
     let tag = message.get(0).as_f64()? as usize;
     let buffer: ArrayBuffer = message.get(1).dyn_into().ok()?;
     let lane = *Lane::ALL.get(tag / 2)?;
-    Some((lane, tag % 2 == 1, Bytes::from(Uint8Array::new(&buffer).to_vec())))
+    Some((
+        lane,
+        tag % 2 == 1,
+        Bytes::from(Uint8Array::new(&buffer).to_vec()),
+    ))
 }

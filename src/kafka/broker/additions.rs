@@ -48,8 +48,17 @@ impl Broker {
             let topic = self.image.topic_named(&tp.topic);
             topic.is_some_and(|(_, topic)| topic.partitions.contains_key(&tp.partition))
         };
-        let call = Call { turn: Turn { now, fx: &mut self.fx }, token: asked.token, version: asked.version };
-        self.coordinators.transactions.add_partitions(request, call, &exists);
+        let call = Call {
+            turn: Turn {
+                now,
+                fx: &mut self.fx,
+            },
+            token: asked.token,
+            version: asked.version,
+        };
+        self.coordinators
+            .transactions
+            .add_partitions(request, call, &exists);
     }
 }
 

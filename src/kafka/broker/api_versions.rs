@@ -7,7 +7,9 @@ use tabmq_base::config::BrokerConfig;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::Offset;
 use tabmq_controller::{FEATURES, KRAFT_FEATURE, MetadataImage};
-use tabmq_protocol::messages::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
+use tabmq_protocol::messages::api_versions_response::{
+    ApiVersion, FinalizedFeatureKey, SupportedFeatureKey,
+};
 use tabmq_protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
 use tabmq_protocol::{Api, ErrorCode, Refuse, StrBytes};
 
@@ -31,7 +33,11 @@ pub fn answer(
     }
 }
 
-fn supported(version: i16, features: &SortedMap<String, i16>, replayed: Offset) -> ApiVersionsResponse {
+fn supported(
+    version: i16,
+    features: &SortedMap<String, i16>,
+    replayed: Offset,
+) -> ApiVersionsResponse {
     let least = i16::from(version < LEVEL_ZERO_VERSION);
     let supported = FEATURES.iter().chain([&KRAFT_FEATURE]).map(|feature| {
         SupportedFeatureKey::default()
@@ -40,15 +46,27 @@ fn supported(version: i16, features: &SortedMap<String, i16>, replayed: Offset) 
             .with_max_version(feature.max)
     });
     let voters = (KRAFT_FEATURE.name.to_owned(), KRAFT_FEATURE.max);
-    let finalized = features.iter().chain([(&voters.0, &voters.1)]).map(|(name, level)| {
-        FinalizedFeatureKey::default()
-            .with_name(StrBytes::from_string(name.clone()))
-            .with_max_version_level(*level)
-            .with_min_version_level(*level)
-    });
-    let keys = Api::advertised().map(|Api { key, versions: (min, max), .. }| {
-        ApiVersion::default().with_api_key(key).with_min_version(min).with_max_version(max)
-    });
+    let finalized = features
+        .iter()
+        .chain([(&voters.0, &voters.1)])
+        .map(|(name, level)| {
+            FinalizedFeatureKey::default()
+                .with_name(StrBytes::from_string(name.clone()))
+                .with_max_version_level(*level)
+                .with_min_version_level(*level)
+        });
+    let keys = Api::advertised().map(
+        |Api {
+             key,
+             versions: (min, max),
+             ..
+         }| {
+            ApiVersion::default()
+                .with_api_key(key)
+                .with_min_version(min)
+                .with_max_version(max)
+        },
+    );
     ApiVersionsResponse::default()
         .with_api_keys(keys.collect())
         .with_supported_features(supported.collect())
@@ -62,9 +80,14 @@ pub fn unsupported() -> ApiVersionsResponse {
 }
 
 /// The error if the request is malformed, or if the client meant another broker or another cluster (KIP-1242).
-fn error_of(request: &ApiVersionsRequest, version: i16, config: &BrokerConfig) -> Option<ErrorCode> {
-    let is_meant =
-        |cluster: &StrBytes| cluster.as_str() == config.cluster_id && request.node_id == config.node_id.0;
+fn error_of(
+    request: &ApiVersionsRequest,
+    version: i16,
+    config: &BrokerConfig,
+) -> Option<ErrorCode> {
+    let is_meant = |cluster: &StrBytes| {
+        cluster.as_str() == config.cluster_id && request.node_id == config.node_id.0
+    };
     match &request.cluster_id {
         _ if !names_software(request, version) => Some(ErrorCode::InvalidRequest),
         cluster if cluster.is_some() != (request.node_id != -1) => Some(ErrorCode::InvalidRequest),
@@ -81,7 +104,9 @@ fn names_software(request: &ApiVersionsRequest, version: i16) -> bool {
         let bytes = text.as_bytes();
         bytes.first().copied().is_some_and(edge)
             && bytes.last().copied().is_some_and(edge)
-            && bytes.iter().all(|byte| edge(*byte) || matches!(byte, b'-' | b'.'))
+            && bytes
+                .iter()
+                .all(|byte| edge(*byte) || matches!(byte, b'-' | b'.'))
     };
     version < SOFTWARE_VERSION
         || (valid(&request.client_software_name) && valid(&request.client_software_version))

@@ -142,7 +142,8 @@ impl Inbound {
     /// True when a client's request may be served now.
     fn may_serve(&self, frame: &Bytes) -> bool {
         let is_produce = is(ApiKey::Produce, frame);
-        let beside = |last: &Waiting| is_produce && last.is_produce && self.waiting.len() < PRODUCES_MAX;
+        let beside =
+            |last: &Waiting| is_produce && last.is_produce && self.waiting.len() < PRODUCES_MAX;
         self.untaken <= SEND_BUFFER_BYTES
             && self.throttled_until.is_none()
             && !self.is_held
@@ -184,7 +185,10 @@ struct InFlight {
 
 /// True for the requests that brokers repeat while nothing happens: heartbeats and fetches.
 pub(super) fn is_poll(id: RequestId) -> bool {
-    matches!(id.asker, Asker::Quorum | Asker::Followers | Asker::Lifecycle)
+    matches!(
+        id.asker,
+        Asker::Quorum | Asker::Followers | Asker::Lifecycle
+    )
 }
 
 /// All connections of one broker. It has no `Debug`, because unread requests may contain keys.
@@ -232,14 +236,22 @@ impl Connections {
     /// A connection was opened. `host`: the client's address.
     pub fn opened(&mut self, conn: Conn, host: String) {
         match conn {
-            Conn::Peer { broker, lane, outbound: true } => {
+            Conn::Peer {
+                broker,
+                lane,
+                outbound: true,
+            } => {
                 self.outbound.insert((broker, lane), Outbound::default());
                 self.find_next_deadline();
             }
             _ => {
-                self.inbound.insert(conn, Inbound::new(host, self.frame_bytes_max));
+                self.inbound
+                    .insert(conn, Inbound::new(host, self.frame_bytes_max));
                 if matches!(conn, Conn::Client(_)) && self.inbound.len() > CONNECTIONS_MAX {
-                    self.refuse(conn, format!("the broker has its limit of {CONNECTIONS_MAX} connections"));
+                    self.refuse(
+                        conn,
+                        format!("the broker has its limit of {CONNECTIONS_MAX} connections"),
+                    );
                 }
             }
         }
@@ -248,7 +260,10 @@ impl Connections {
     /// A client has reached this broker through a listener, at the address `host`. See `endpoints`.
     pub fn reached(&mut self, conn: Conn, listener: u8, host: String) {
         if let Some(inbound) = self.inbound.get_mut(&conn) {
-            inbound.reached = Some(Reached { listener, host: host.into() });
+            inbound.reached = Some(Reached {
+                listener,
+                host: host.into(),
+            });
         }
     }
 
@@ -261,7 +276,9 @@ impl Connections {
 
     /// The user that has logged in on a connection, or `ANONYMOUS`.
     pub fn user(&self, conn: Conn) -> StrBytes {
-        self.inbound.get(&conn).map_or(ANONYMOUS.into(), |inbound| inbound.user.clone())
+        self.inbound
+            .get(&conn)
+            .map_or(ANONYMOUS.into(), |inbound| inbound.user.clone())
     }
 
     /// False for an inbound connection that was refused.
@@ -271,7 +288,9 @@ impl Connections {
 
     /// True while a client must take some of its responses before it gets more.
     pub fn has_full_send_buffer(&self, conn: Conn) -> bool {
-        self.inbound.get(&conn).is_some_and(|inbound| inbound.untaken > SEND_BUFFER_BYTES)
+        self.inbound
+            .get(&conn)
+            .is_some_and(|inbound| inbound.untaken > SEND_BUFFER_BYTES)
     }
 
     /// The address of a connection's client, as passed to `opened`.
@@ -287,7 +306,9 @@ impl Connections {
     }
 
     pub(super) fn software(&self, conn: Conn) -> &str {
-        self.inbound.get(&conn).map_or("", |inbound| &inbound.software)
+        self.inbound
+            .get(&conn)
+            .map_or("", |inbound| &inbound.software)
     }
 
     pub(super) fn is_own_client(&self, conn: Conn) -> bool {
@@ -296,13 +317,19 @@ impl Connections {
 
     /// False for brokers and for the clients in the cluster's process.
     pub(super) fn is_external(&self, conn: Conn) -> bool {
-        self.inbound.get(&conn).is_none_or(|inbound| inbound.reached.is_some())
+        self.inbound
+            .get(&conn)
+            .is_none_or(|inbound| inbound.reached.is_some())
     }
 
     /// A connection was closed. Returns this broker's requests that will get no response.
     pub fn closed(&mut self, conn: Conn) -> Vec<RequestId> {
         match conn {
-            Conn::Peer { broker, lane, outbound: true } => {
+            Conn::Peer {
+                broker,
+                lane,
+                outbound: true,
+            } => {
                 let gone = self.outbound.remove(&(broker, lane)).unwrap_or_default();
                 self.find_next_deadline();
                 gone.in_flight.iter().map(|flight| flight.id).collect()
@@ -335,16 +362,26 @@ impl Connections {
 
     fn limit_held(&mut self) {
         self.unchecked_bytes = 0;
-        let clients = self.inbound.iter().filter(|(conn, _)| matches!(conn, Conn::Client(_)));
+        let clients = self
+            .inbound
+            .iter()
+            .filter(|(conn, _)| matches!(conn, Conn::Client(_)));
         let held = clients.map(|(conn, inbound)| {
             let served: usize = inbound.waiting.iter().map(|waiting| waiting.bytes).sum();
-            (inbound.reader.held_bytes() + inbound.next.as_ref().map_or(0, Bytes::len) + served, *conn)
+            (
+                inbound.reader.held_bytes() + inbound.next.as_ref().map_or(0, Bytes::len) + served,
+                *conn,
+            )
         });
-        let (total, most) = held.fold((0, None), |(total, most), one| (total + one.0, most.max(Some(one))));
+        let (total, most) = held.fold((0, None), |(total, most), one| {
+            (total + one.0, most.max(Some(one)))
+        });
         if let Some((_, conn)) = most.filter(|_| total > HELD_BYTES_MAX) {
             self.refuse(
                 conn,
-                format!("clients' unanswered requests are above the limit of {HELD_BYTES_MAX} bytes"),
+                format!(
+                    "clients' unanswered requests are above the limit of {HELD_BYTES_MAX} bytes"
+                ),
             );
         }
     }
@@ -360,7 +397,9 @@ impl Connections {
     /// True while a request of the client may not be served yet. Until then a host should read no more bytes from the
     /// client, if it can.
     pub fn is_behind(&self, conn: Conn) -> bool {
-        self.inbound.get(&conn).is_some_and(|inbound| inbound.next.is_some())
+        self.inbound
+            .get(&conn)
+            .is_some_and(|inbound| inbound.next.is_some())
     }
 
     /// The next request that may be served. A request that can't be decoded closes its client's connection;
@@ -399,7 +438,9 @@ impl Connections {
             },
         };
         let is_held = self.hold.as_ref().is_some_and(|hold| hold.stops(&frame));
-        if matches!(conn, Conn::Client(_)) && (is_held || !inbound.is_closed && !inbound.may_serve(&frame)) {
+        if matches!(conn, Conn::Client(_))
+            && (is_held || !inbound.is_closed && !inbound.may_serve(&frame))
+        {
             inbound.next = Some(frame);
             return None;
         }
@@ -430,16 +471,26 @@ impl Connections {
                 let number = self.wait_for_reply(conn, waiting)?;
                 Some((Place { conn, number }, request))
             }
-            Err(DecodeError::UnsupportedVersion { key: ApiKey::ApiVersions, correlation_id, .. }) => {
+            Err(DecodeError::UnsupportedVersion {
+                key: ApiKey::ApiVersions,
+                correlation_id,
+                ..
+            }) => {
                 // This is the only response in a version that the client did not ask for: v0 with the ranges, so that
                 // the client can fall back (KIP-511).
                 let number = self.wait_for_reply(conn, waiting(0, correlation_id))?;
-                self.reply(Place { conn, number }, Reply::Response(api_versions::unsupported().into()));
+                self.reply(
+                    Place { conn, number },
+                    Reply::Response(api_versions::unsupported().into()),
+                );
                 None
             }
             // No response, as in Kafka: the version to respond in is unknown.
             Err(error) => {
-                self.refuse(conn, describe_unserved_version(frame).unwrap_or_else(|| error.to_string()));
+                self.refuse(
+                    conn,
+                    describe_unserved_version(frame).unwrap_or_else(|| error.to_string()),
+                );
                 None
             }
         }
@@ -457,9 +508,17 @@ impl Connections {
     pub fn asked(&self, place: Place) -> Option<Request<'_>> {
         let inbound = self.inbound.get(&place.conn)?;
         let waiting = inbound.waiting.iter().find(|w| w.number == place.number)?;
-        let client_id = waiting.client_id.as_ref().map(StrBytes::as_str).unwrap_or_default();
-        let request =
-            Request { user: &inbound.user, client_id, bytes: waiting.bytes, is_produce: waiting.is_produce };
+        let client_id = waiting
+            .client_id
+            .as_ref()
+            .map(StrBytes::as_str)
+            .unwrap_or_default();
+        let request = Request {
+            user: &inbound.user,
+            client_id,
+            bytes: waiting.bytes,
+            is_produce: waiting.is_produce,
+        };
         matches!(place.conn, Conn::Client(_)).then_some(request)
     }
 
@@ -492,10 +551,18 @@ impl Connections {
 
     /// Answers the request at `place`. A reply to a closed connection is dropped.
     pub fn reply(&mut self, place: Place, reply: Reply) {
-        let Some(inbound) = self.inbound.get_mut(&place.conn).filter(|inbound| !inbound.is_closed) else {
+        let Some(inbound) = self
+            .inbound
+            .get_mut(&place.conn)
+            .filter(|inbound| !inbound.is_closed)
+        else {
             return;
         };
-        if let Some(waiting) = inbound.waiting.iter_mut().find(|waiting| waiting.number == place.number) {
+        if let Some(waiting) = inbound
+            .waiting
+            .iter_mut()
+            .find(|waiting| waiting.number == place.number)
+        {
             waiting.reply = Some(reply);
         }
         self.flush(place.conn);
@@ -503,7 +570,11 @@ impl Connections {
 
     /// Sends a frame, which begins with its length, to a client.
     pub fn send_frame(&mut self, conn: Conn, frame: Bytes) {
-        if let Some(inbound) = self.inbound.get_mut(&conn).filter(|inbound| !inbound.is_closed) {
+        if let Some(inbound) = self
+            .inbound
+            .get_mut(&conn)
+            .filter(|inbound| !inbound.is_closed)
+        {
             inbound.untaken += frame.len();
             self.outputs.push_back(ConnOutput::Send(conn, frame));
         }
@@ -511,8 +582,13 @@ impl Connections {
 
     fn flush(&mut self, conn: Conn) {
         loop {
-            let Some(inbound) = self.inbound.get_mut(&conn) else { return };
-            let Some(waiting) = inbound.waiting.pop_front_if(|waiting| waiting.reply.is_some()) else {
+            let Some(inbound) = self.inbound.get_mut(&conn) else {
+                return;
+            };
+            let Some(waiting) = inbound
+                .waiting
+                .pop_front_if(|waiting| waiting.reply.is_some())
+            else {
                 return;
             };
             if inbound.next.is_some() {
@@ -523,13 +599,19 @@ impl Connections {
                     if let Some(reached) = &inbound.reached {
                         self.endpoints.readdress(&mut response, reached);
                     }
-                    let encode = if let Conn::Client(_) = conn { encode_for_client } else { encode_response };
+                    let encode = if let Conn::Client(_) = conn {
+                        encode_for_client
+                    } else {
+                        encode_response
+                    };
                     match encode(waiting.version, waiting.correlation_id, response) {
                         Ok(bytes) => {
                             inbound.untaken += bytes.len();
                             self.outputs.push_back(ConnOutput::Send(conn, bytes));
                         }
-                        Err(error) => self.refuse(conn, format!("no answer in this version: {error}")),
+                        Err(error) => {
+                            self.refuse(conn, format!("no answer in this version: {error}"))
+                        }
                     }
                 }
                 Some(Reply::None) | None => {}
@@ -550,14 +632,21 @@ impl Connections {
             }
             return;
         }
-        if self.inbound.remove(&conn).is_some_and(|inbound| !inbound.is_closed) {
+        if self
+            .inbound
+            .remove(&conn)
+            .is_some_and(|inbound| !inbound.is_closed)
+        {
             self.outputs.push_back(ConnOutput::Close(conn));
         }
     }
 
     /// Sends a request to a peer. Fails at once if there is no connection.
     pub fn send(&mut self, now: Instant, request: PeerRequest) -> Result<(), PeerError> {
-        let outbound = self.outbound.get_mut(&(request.to, request.lane)).ok_or(PeerError::Disconnected)?;
+        let outbound = self
+            .outbound
+            .get_mut(&(request.to, request.lane))
+            .ok_or(PeerError::Disconnected)?;
         let key = request.body.key();
         // All brokers of a cluster are of the same build, so both know the same versions.
         let version = newest_version(key);
@@ -569,8 +658,19 @@ impl Connections {
         };
         let (id, timeout, deadline) = (request.id, request.timeout, now + request.timeout);
         self.next_deadline = earliest(self.next_deadline, Some(deadline));
-        outbound.in_flight.push_back(InFlight { correlation_id, id, key, version, timeout, deadline });
-        let conn = Conn::Peer { broker: request.to, lane: request.lane, outbound: true };
+        outbound.in_flight.push_back(InFlight {
+            correlation_id,
+            id,
+            key,
+            version,
+            timeout,
+            deadline,
+        });
+        let conn = Conn::Peer {
+            broker: request.to,
+            lane: request.lane,
+            outbound: true,
+        };
         self.outputs.push_back(ConnOutput::Send(conn, bytes));
         Ok(())
     }
@@ -586,7 +686,10 @@ impl Connections {
         let body = frame.get(4..).map(|_| frame.slice(4..))?;
         let correlation_id = i32::from_be_bytes(body.get(..4)?.try_into().ok()?);
         // The request of this response may have timed out. Then no request matches.
-        let at = outbound.in_flight.iter().position(|flight| flight.correlation_id == correlation_id)?;
+        let at = outbound
+            .in_flight
+            .iter()
+            .position(|flight| flight.correlation_id == correlation_id)?;
         let flight = outbound.in_flight.remove(at)?;
         if self.next_deadline == Some(flight.deadline) {
             self.find_next_deadline();
@@ -624,7 +727,11 @@ impl Connections {
 
     /// Lets the timeouts of heartbeats and fetches begin again at `at`.
     pub fn renew_polls(&mut self, at: Instant) {
-        for flight in self.outbound.values_mut().flat_map(|outbound| &mut outbound.in_flight) {
+        for flight in self
+            .outbound
+            .values_mut()
+            .flat_map(|outbound| &mut outbound.in_flight)
+        {
             if is_poll(flight.id) {
                 flight.deadline = at + flight.timeout;
             }
@@ -634,7 +741,10 @@ impl Connections {
 
     /// True if a heartbeat or fetch that was sent or renewed before `at` has no response yet.
     pub fn awaits_poll_since(&self, at: Instant) -> bool {
-        let mut in_flight = self.outbound.values().flat_map(|outbound| &outbound.in_flight);
+        let mut in_flight = self
+            .outbound
+            .values()
+            .flat_map(|outbound| &outbound.in_flight);
         in_flight.any(|flight| is_poll(flight.id) && flight.deadline < at + flight.timeout)
     }
 
@@ -645,7 +755,9 @@ impl Connections {
 
     /// True if all connections on which this broker sends requests to a peer are open.
     pub(super) fn has_all_lanes(&self, broker: BrokerId) -> bool {
-        Lane::ALL.into_iter().all(|lane| self.outbound.contains_key(&(broker, lane)))
+        Lane::ALL
+            .into_iter()
+            .all(|lane| self.outbound.contains_key(&(broker, lane)))
     }
 
     /// The time at which `expire` must be called next.
@@ -655,8 +767,14 @@ impl Connections {
 
     fn find_next_deadline(&mut self) {
         let in_flight = self.outbound.values().flat_map(|out| &out.in_flight);
-        let throttled = self.inbound.values().filter_map(|inbound| inbound.throttled_until);
-        self.next_deadline = in_flight.map(|flight| flight.deadline).chain(throttled).min();
+        let throttled = self
+            .inbound
+            .values()
+            .filter_map(|inbound| inbound.throttled_until);
+        self.next_deadline = in_flight
+            .map(|flight| flight.deadline)
+            .chain(throttled)
+            .min();
     }
 
     /// The reason why this broker closed a connection.
@@ -677,11 +795,15 @@ mod tests {
     use tabmq_protocol::Request;
     use tabmq_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
     use tabmq_protocol::messages::{
-        EndQuorumEpochRequest, EndQuorumEpochResponse, FetchRequest, FetchResponse, HeartbeatRequest,
-        HeartbeatResponse, LeaveGroupRequest, ProduceRequest, ProduceResponse,
+        EndQuorumEpochRequest, EndQuorumEpochResponse, FetchRequest, FetchResponse,
+        HeartbeatRequest, HeartbeatResponse, LeaveGroupRequest, ProduceRequest, ProduceResponse,
     };
 
-    const VOTES: Conn = Conn::Peer { broker: BrokerId(2), lane: Lane::Quorum, outbound: false };
+    const VOTES: Conn = Conn::Peer {
+        broker: BrokerId(2),
+        lane: Lane::Quorum,
+        outbound: false,
+    };
 
     fn asked(connections: &mut Connections, correlation_id: i32) -> Place {
         let request: Request = EndQuorumEpochRequest::default().into();
@@ -705,7 +827,9 @@ mod tests {
         connections.reply(before, answer());
         assert_eq!(connections.pop_output(), None);
         connections.reply(now, answer());
-        let Some(ConnOutput::Send(VOTES, bytes)) = connections.pop_output() else { panic!("no answer") };
+        let Some(ConnOutput::Send(VOTES, bytes)) = connections.pop_output() else {
+            panic!("no answer")
+        };
         assert_eq!(bytes[4..8], 8_i32.to_be_bytes());
     }
 
@@ -715,7 +839,13 @@ mod tests {
         let mut connections = Connections::new(1 << 20);
         connections.opened(CLIENT, String::new());
         let frames = requests.iter().zip(1..).map(|(request, correlation_id)| {
-            encode_request(newest_version(request.key()), correlation_id, Some("c"), request.clone()).unwrap()
+            encode_request(
+                newest_version(request.key()),
+                correlation_id,
+                Some("c"),
+                request.clone(),
+            )
+            .unwrap()
         });
         connections.received(CLIENT, Bytes::from(frames.flatten().collect::<Vec<u8>>()));
         connections
@@ -736,9 +866,17 @@ mod tests {
     fn a_client_that_stops_reading_costs_one_response() {
         let mut connections = client(&vec![FetchRequest::default().into(); 6]);
         let first = next(&mut connections).unwrap();
-        assert_eq!(next(&mut connections), None, "only one request is served at a time");
+        assert_eq!(
+            next(&mut connections),
+            None,
+            "only one request is served at a time"
+        );
         connections.reply(first, records(1_000_000));
-        assert_eq!(next(&mut connections), None, "the client has taken nothing yet");
+        assert_eq!(
+            next(&mut connections),
+            None,
+            "the client has taken nothing yet"
+        );
         assert!(connections.is_behind(CLIENT));
         connections.taken(CLIENT, 1_000_000);
         let second = next(&mut connections).unwrap();
@@ -750,9 +888,16 @@ mod tests {
     #[test]
     fn produces_are_served_together_and_no_other_request_passes_them() {
         let produce = ProduceRequest::default();
-        let requests = [produce.clone().into(), produce.into(), FetchRequest::default().into()];
+        let requests = [
+            produce.clone().into(),
+            produce.into(),
+            FetchRequest::default().into(),
+        ];
         let mut connections = client(&requests);
-        let produces = [next(&mut connections).unwrap(), next(&mut connections).unwrap()];
+        let produces = [
+            next(&mut connections).unwrap(),
+            next(&mut connections).unwrap(),
+        ];
         assert_eq!(next(&mut connections), None);
         for place in produces {
             connections.reply(place, Reply::Response(ProduceResponse::default().into()));
@@ -762,23 +907,38 @@ mod tests {
 
     #[test]
     fn requests_sent_before_a_client_closed_are_served() {
-        let requests = [HeartbeatRequest::default().into(), LeaveGroupRequest::default().into()];
+        let requests = [
+            HeartbeatRequest::default().into(),
+            LeaveGroupRequest::default().into(),
+        ];
         let mut connections = client(&requests);
         let heartbeat = next(&mut connections).unwrap();
         assert_eq!(next(&mut connections), None);
         connections.closed(CLIENT);
         assert!(next(&mut connections).is_some(), "LeaveGroup is served");
-        connections.reply(heartbeat, Reply::Response(HeartbeatResponse::default().into()));
-        assert_eq!((next(&mut connections), connections.pop_output()), (None, None));
+        connections.reply(
+            heartbeat,
+            Reply::Response(HeartbeatResponse::default().into()),
+        );
+        assert_eq!(
+            (next(&mut connections), connections.pop_output()),
+            (None, None)
+        );
     }
 
     #[test]
     fn a_throttled_client_is_served_when_its_throttle_time_is_over() {
-        let mut connections = client(&[FetchRequest::default().into(), FetchRequest::default().into()]);
+        let mut connections = client(&[
+            FetchRequest::default().into(),
+            FetchRequest::default().into(),
+        ]);
         let first = next(&mut connections).unwrap();
         connections.throttle(CLIENT, Instant(500));
         connections.reply(first, records(0));
-        assert_eq!((next(&mut connections), connections.next_deadline()), (None, Some(Instant(500))));
+        assert_eq!(
+            (next(&mut connections), connections.next_deadline()),
+            (None, Some(Instant(500)))
+        );
         connections.expire(Instant(499));
         assert_eq!(next(&mut connections), None);
         connections.expire(Instant(500));

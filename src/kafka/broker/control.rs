@@ -82,13 +82,18 @@ impl Broker {
     /// Activates the controller when this broker becomes the quorum's leader, and deactivates it when the leadership
     /// ends.
     pub(super) fn follow_quorum(&mut self, now: Instant) {
-        let leading = self.quorum.leadership_established().then(|| self.quorum.epoch());
+        let leading = self
+            .quorum
+            .leadership_established()
+            .then(|| self.quorum.epoch());
         if self.control.active.is_some() && self.control.active != leading {
             self.control.active = None;
             self.control.controller.deactivate();
             for parked in std::mem::take(&mut self.control.parked) {
                 if let Some(waiting) = parked.reply {
-                    self.fx.replies.push_back((waiting.token, Reply::Response(waiting.refusal)));
+                    self.fx
+                        .replies
+                        .push_back((waiting.token, Reply::Response(waiting.refusal)));
                 }
             }
         }
@@ -113,12 +118,24 @@ impl Broker {
             _ => None,
         };
         let is_early = self.quorum.is_leader() && !self.control.is_active();
-        let Some(sender) = sender.filter(|_| is_early) else { return self.serve_controller(asked, request) };
+        let Some(sender) = sender.filter(|_| is_early) else {
+            return self.serve_controller(asked, request);
+        };
 
         let now = asked.now;
-        if let Some(replaced) = self.control.early.insert(sender, EarlyRequest { asked, request }) {
+        if let Some(replaced) = self
+            .control
+            .early
+            .insert(sender, EarlyRequest { asked, request })
+        {
             // The older request may come from an incarnation that has ended. An inactive controller refuses it.
-            self.decide(Asked { now, ..replaced.asked }, replaced.request);
+            self.decide(
+                Asked {
+                    now,
+                    ..replaced.asked
+                },
+                replaced.request,
+            );
         }
     }
 
@@ -143,31 +160,63 @@ impl Broker {
 
     /// Lets the controller decide on a request, or refuses it if the controller is not active.
     pub(super) fn decide(&mut self, asked: Asked, request: ControllerRequest) {
-        let Asked { now, token, version, client } = asked;
+        let Asked {
+            now,
+            token,
+            version,
+            client,
+        } = asked;
         let refusal = request.refuse(version, ErrorCode::NotController, NOT_CONTROLLER);
         if !self.control.is_active() {
             return self.fx.replies.push_back((token, Reply::Response(refusal)));
         }
         let client_id = client.map(|client| client.client_id);
-        let moment = Moment { now, log_end: self.quorum.log_end_offset(), version, client_id };
+        let moment = Moment {
+            now,
+            log_end: self.quorum.log_end_offset(),
+            version,
+            client_id,
+        };
         if let ControllerRequest::BrokerHeartbeat(heartbeat) = &request {
-            let (broker, offset) =
-                (BrokerId(heartbeat.broker_id.0), Offset(heartbeat.current_metadata_offset));
+            let (broker, offset) = (
+                BrokerId(heartbeat.broker_id.0),
+                Offset(heartbeat.current_metadata_offset),
+            );
             self.control.propagation.replayed.insert(broker, offset);
         }
         let user = self.user_of(token);
         let must_propagate = waits_for_propagation(&request);
         let decision = self.control.controller.serve_user(&user, request, moment);
-        let token = if must_propagate { self.after_propagation(token, &decision.records) } else { token };
+        let token = if must_propagate {
+            self.after_propagation(token, &decision.records)
+        } else {
+            token
+        };
         self.commit(now, Some((token, refusal)), decision);
     }
 
     /// Appends a decision's records. Its response and its events wait until the records are committed. A decision without
     /// records may be based on earlier decisions, so it waits for their records.
-    pub(super) fn commit(&mut self, now: Instant, reply: Option<(ReplyToken, Response)>, decision: Decision) {
-        let Decision { records, response, events } = decision;
-        let reply = reply.zip(response).map(|((token, refusal), response)| (token, response, refusal));
-        self.append(now, records.iter().map(MetadataRecord::encode), reply, events);
+    pub(super) fn commit(
+        &mut self,
+        now: Instant,
+        reply: Option<(ReplyToken, Response)>,
+        decision: Decision,
+    ) {
+        let Decision {
+            records,
+            response,
+            events,
+        } = decision;
+        let reply = reply
+            .zip(response)
+            .map(|((token, refusal), response)| (token, response, refusal));
+        self.append(
+            now,
+            records.iter().map(MetadataRecord::encode),
+            reply,
+            events,
+        );
     }
 
     /// As `commit`, for the values of records. `reply` has the response, and then the refusal for a lost leadership.
@@ -178,20 +227,37 @@ impl Broker {
         reply: Option<(ReplyToken, Response, Response)>,
         events: Vec<ClusterEvent>,
     ) {
-        let reply = reply.map(|(token, response, refusal)| Waiting { token, response, refusal });
+        let reply = reply.map(|(token, response, refusal)| Waiting {
+            token,
+            response,
+            refusal,
+        });
         let end = if values.len() == 0 {
             self.quorum.log_end_offset()
         } else {
             let mut batch = BatchBuilder::new(BatchOptions::default());
             for value in values {
-                batch.push(self.fx.skew().date(now).as_timestamp(), None, Some(&value), &[]);
+                batch.push(
+                    self.fx.skew().date(now).as_timestamp(),
+                    None,
+                    Some(&value),
+                    &[],
+                );
             }
-            match self.quorum.append(&mut Turn { now, fx: &mut self.fx }, &batch.build()) {
+            match self.quorum.append(
+                &mut Turn {
+                    now,
+                    fx: &mut self.fx,
+                },
+                &batch.build(),
+            ) {
                 Ok(end) => end,
                 // The quorum lost its leadership in this turn. `follow_quorum` deactivates the controller.
                 Err(_) => {
                     if let Some(waiting) = reply {
-                        self.fx.replies.push_back((waiting.token, Reply::Response(waiting.refusal)));
+                        self.fx
+                            .replies
+                            .push_back((waiting.token, Reply::Response(waiting.refusal)));
                     }
                     return;
                 }
@@ -204,11 +270,20 @@ impl Broker {
     /// Answers the requests whose records the quorum has committed.
     pub(super) fn release_committed(&mut self) {
         let high_watermark = self.quorum.high_watermark();
-        while let Some(parked) = self.control.parked.pop_front_if(|parked| parked.end <= high_watermark) {
+        while let Some(parked) = self
+            .control
+            .parked
+            .pop_front_if(|parked| parked.end <= high_watermark)
+        {
             if let Some(waiting) = parked.reply {
-                self.fx.replies.push_back((waiting.token, Reply::Response(waiting.response)));
+                self.fx
+                    .replies
+                    .push_back((waiting.token, Reply::Response(waiting.response)));
             }
-            parked.events.iter().for_each(|event| self.metrics.decided(event));
+            parked
+                .events
+                .iter()
+                .for_each(|event| self.metrics.decided(event));
             self.fx.events.extend(parked.events);
         }
     }

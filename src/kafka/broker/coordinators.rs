@@ -34,11 +34,21 @@ impl Coordinators {
         transactions: TransactionCoordinator,
         shares: ShareCoordinator,
     ) -> Self {
-        Self { groups, transactions, shares, reads: Reads::new() }
+        Self {
+            groups,
+            transactions,
+            shares,
+            reads: Reads::new(),
+        }
     }
 
     /// Each coordinator with the topic that holds its state, and the pending reads. To add a coordinator, add a line here.
-    fn all(&mut self) -> ([(&'static InternalTopic, &mut dyn Coordinator); 3], &mut Reads) {
+    fn all(
+        &mut self,
+    ) -> (
+        [(&'static InternalTopic, &mut dyn Coordinator); 3],
+        &mut Reads,
+    ) {
         let all: [(_, &mut dyn Coordinator); 3] = [
             (OFFSETS_TOPIC, &mut self.groups),
             (TRANSACTIONS_TOPIC, &mut self.transactions),
@@ -50,27 +60,34 @@ impl Coordinators {
     /// The topic whose partition leaders coordinate keys of this `KeyType` of FindCoordinator.
     pub(super) fn topic_of(&mut self, key_type: i8) -> Option<&'static InternalTopic> {
         let (all, _) = self.all();
-        all.into_iter().map(|(topic, _)| topic).find(|topic| topic.keys as i8 == key_type)
+        all.into_iter()
+            .map(|(topic, _)| topic)
+            .find(|topic| topic.keys as i8 == key_type)
     }
 
     pub(super) fn tick(&mut self, turn: &mut Turn<'_>) {
         let (all, _) = self.all();
-        all.into_iter().for_each(|(_, coordinator)| coordinator.tick(turn));
+        all.into_iter()
+            .for_each(|(_, coordinator)| coordinator.tick(turn));
     }
 
     pub(super) fn next_deadline(&mut self) -> Option<Instant> {
         let (all, _) = self.all();
-        all.into_iter().map(|(_, coordinator)| coordinator.next_deadline()).fold(None, earliest)
+        all.into_iter()
+            .map(|(_, coordinator)| coordinator.next_deadline())
+            .fold(None, earliest)
     }
 
     pub(super) fn time_jumped(&mut self, late: Duration) {
         let (all, _) = self.all();
-        all.into_iter().for_each(|(_, coordinator)| coordinator.time_jumped(late));
+        all.into_iter()
+            .for_each(|(_, coordinator)| coordinator.time_jumped(late));
     }
 
     pub(super) fn set_suspended(&mut self, suspended: bool) {
         let (all, _) = self.all();
-        all.into_iter().for_each(|(_, coordinator)| coordinator.set_suspended(suspended));
+        all.into_iter()
+            .for_each(|(_, coordinator)| coordinator.set_suspended(suspended));
     }
 }
 
@@ -84,7 +101,11 @@ impl Broker {
         for (id, found) in self.replicas.take_local_reads() {
             self.probe_read(id, &found);
             let reads = &mut self.coordinators.reads;
-            let Some(tp) = reads.iter().find(|(_, read)| **read == id).map(|(tp, _)| tp.clone()) else {
+            let Some(tp) = reads
+                .iter()
+                .find(|(_, read)| **read == id)
+                .map(|(tp, _)| tp.clone())
+            else {
                 continue;
             };
             reads.remove(&tp);
@@ -92,25 +113,38 @@ impl Broker {
                 coordinator.read_done(turn, tp.partition, found.clone(), log);
             });
         }
-        self.each_coordinator(now, None, |coordinator, log, turn| coordinator.retry_reads(turn, log));
+        self.each_coordinator(now, None, |coordinator, log, turn| {
+            coordinator.retry_reads(turn, log)
+        });
         for (tp, high_watermark) in self.replicas.take_progress() {
             self.each_coordinator(now, Some(&tp.topic), |coordinator, _, turn| {
                 coordinator.committed(turn, tp.partition, high_watermark);
             });
         }
-        for MarkerWritten { tp, end, producer_id, commit } in self.replicas.take_markers() {
+        for MarkerWritten {
+            tp,
+            end,
+            producer_id,
+            commit,
+        } in self.replicas.take_markers()
+        {
             self.each_coordinator(now, Some(&tp.topic), |coordinator, _, turn| {
                 coordinator.marker_appended(turn, tp.partition, end, producer_id, commit);
             });
         }
-        self.each_coordinator(now, None, |coordinator, log, turn| coordinator.append_writes(turn, log));
+        self.each_coordinator(now, None, |coordinator, log, turn| {
+            coordinator.append_writes(turn, log)
+        });
     }
 
     /// Writes the markers of decided transactions, and gives the transaction coordinator the producer id that it may need.
     pub(super) fn end_transactions(&mut self, now: Instant) {
         self.verify_again(now);
         let transactions = &mut self.coordinators.transactions;
-        let turn = &mut Turn { now, fx: &mut self.fx };
+        let turn = &mut Turn {
+            now,
+            fx: &mut self.fx,
+        };
         if transactions.wants_producer_id()
             && let Some(id) = self.producer_ids.next(now)
         {
@@ -119,7 +153,9 @@ impl Broker {
         let timeout = self.config.request_timeout();
         let has_completed = self.markers.tick(turn, transactions, &self.image, timeout);
         if self.add_waiting_partitions(now) || has_completed {
-            self.each_coordinator(now, None, |coordinator, log, turn| coordinator.append_writes(turn, log));
+            self.each_coordinator(now, None, |coordinator, log, turn| {
+                coordinator.append_writes(turn, log)
+            });
         }
     }
 
@@ -154,8 +190,16 @@ impl Broker {
         for (internal, coordinator) in all {
             if topic.is_none_or(|topic| topic.as_str() == internal.name) {
                 let (topic, replicas) = (internal.name, &mut self.replicas);
-                let mut log = TopicLog { topic, replicas, reads: &mut *reads, has_appended: false };
-                let turn = &mut Turn { now, fx: &mut self.fx };
+                let mut log = TopicLog {
+                    topic,
+                    replicas,
+                    reads: &mut *reads,
+                    has_appended: false,
+                };
+                let turn = &mut Turn {
+                    now,
+                    fx: &mut self.fx,
+                };
                 act(coordinator, &mut log, turn);
                 if log.has_appended {
                     self.replicas.end_appends(turn);
@@ -182,7 +226,9 @@ impl TopicLog<'_> {
 impl Log for TopicLog<'_> {
     fn bounds(&self, partition: PartitionIndex) -> (Offset, Offset) {
         let status = self.replicas.status(&self.partition(partition));
-        status.map_or((Offset::ZERO, Offset::ZERO), |status| (status.log_start, status.high_watermark))
+        status.map_or((Offset::ZERO, Offset::ZERO), |status| {
+            (status.log_start, status.high_watermark)
+        })
     }
 
     fn read(
@@ -204,14 +250,19 @@ impl Log for TopicLog<'_> {
 
     fn append(&mut self, turn: &mut Turn<'_>, write: &PendingWrite) -> Result<Offset, ErrorCode> {
         let tp = self.partition(write.partition);
-        let status = self.replicas.status(&tp).ok_or(ErrorCode::NotLeaderOrFollower)?;
+        let status = self
+            .replicas
+            .status(&tp)
+            .ok_or(ErrorCode::NotLeaderOrFollower)?;
         if status.role != "leader" || status.leader_epoch != write.epoch {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
         if let Some(txn) = write.txn {
-            self.replicas.check_transaction(&tp, (txn.producer, txn.epoch), txn.verified)?;
+            self.replicas
+                .check_transaction(&tp, (txn.producer, txn.epoch), txn.verified)?;
         }
         self.has_appended = true;
-        self.replicas.append_one_of_several(turn, &tp, &write.batch(), true)
+        self.replicas
+            .append_one_of_several(turn, &tp, &write.batch(), true)
     }
 }

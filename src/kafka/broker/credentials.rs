@@ -33,7 +33,12 @@ impl Broker {
         self.notice_pause(now);
         if self.control.is_active() {
             let records = self.control.controller.reset_credentials();
-            self.append(now, records.iter().map(CredentialRecord::encode), None, Vec::new());
+            self.append(
+                now,
+                records.iter().map(CredentialRecord::encode),
+                None,
+                Vec::new(),
+            );
         }
         self.settle(now);
         self.has_current_metadata() && self.image.credentials().is_empty()
@@ -42,41 +47,71 @@ impl Broker {
 
 impl Serve<AlterUserScramCredentialsRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: AlterUserScramCredentialsRequest, asked: Asked) {
-        let Asked { now, token: outer, version, .. } = asked;
-        let (records, response) = self.control.controller.alter_credentials(&request, &self.logins.users);
-        let try_again = EnvelopeResponse::default().with_error_code(ErrorCode::NotController.code());
+        let Asked {
+            now,
+            token: outer,
+            version,
+            ..
+        } = asked;
+        let (records, response) = self
+            .control
+            .controller
+            .alter_credentials(&request, &self.logins.users);
+        let try_again =
+            EnvelopeResponse::default().with_error_code(ErrorCode::NotController.code());
         let end = Offset(self.quorum.log_end_offset().0 + records.len() as i64);
         let token = match records.is_empty() {
             true => outer,
-            false => self.token(Origin::Propagating { outer, end, wait: PROPAGATION_WAIT_MAX }),
+            false => self.token(Origin::Propagating {
+                outer,
+                end,
+                wait: PROPAGATION_WAIT_MAX,
+            }),
         };
         let reply = Some((token, enveloped(version, response.into()), try_again.into()));
-        self.append(now, records.iter().map(CredentialRecord::encode), reply, Vec::new());
+        self.append(
+            now,
+            records.iter().map(CredentialRecord::encode),
+            reply,
+            Vec::new(),
+        );
     }
 }
 
 impl Serve<DescribeUserScramCredentialsRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: DescribeUserScramCredentialsRequest, asked: Asked) {
         let (users, changes) = (&self.logins.users, self.image.credentials());
-        let mut names: Vec<&str> = request.users.iter().flatten().map(|user| user.name.as_str()).collect();
+        let mut names: Vec<&str> = request
+            .users
+            .iter()
+            .flatten()
+            .map(|user| user.name.as_str())
+            .collect();
         if names.is_empty() {
             names.extend(users.with_credentials(changes).iter().copied());
         }
         let mut counts: SortedMap<&str, usize> = SortedMap::new();
-        names.iter().for_each(|name| *counts.entry(name).or_default() += 1);
+        names
+            .iter()
+            .for_each(|name| *counts.entry(name).or_default() += 1);
         let results = names.iter().filter_map(|&name| {
-            let result = DescribeUserScramCredentialsResult::default().with_user(name.to_owned().into());
+            let result =
+                DescribeUserScramCredentialsResult::default().with_user(name.to_owned().into());
             let infos = ScramMechanism::ALL.into_iter().filter_map(|mechanism| {
                 let iterations = users.iterations(changes, name, mechanism)?.cast_signed();
-                Some(CredentialInfo { mechanism: mechanism.code(), iterations })
+                Some(CredentialInfo {
+                    mechanism: mechanism.code(),
+                    iterations,
+                })
             });
             let (error, text) = match counts.remove(name)? {
                 1 if users.has_credential(changes, name) => {
                     return Some(result.with_credential_infos(infos.collect()));
                 }
-                1 => {
-                    (ErrorCode::ResourceNotFound, "Attempt to describe a user credential that does not exist")
-                }
+                1 => (
+                    ErrorCode::ResourceNotFound,
+                    "Attempt to describe a user credential that does not exist",
+                ),
                 _ => (
                     ErrorCode::DuplicateResource,
                     "Cannot describe SCRAM credentials for the same user twice in a single request",
@@ -88,7 +123,8 @@ impl Serve<DescribeUserScramCredentialsRequest, Asked, ()> for Broker {
                     .with_error_message(Some(format!("{text}: {name}").into())),
             )
         });
-        let response = DescribeUserScramCredentialsResponse::default().with_results(results.collect());
+        let response =
+            DescribeUserScramCredentialsResponse::default().with_results(results.collect());
         self.fx.reply(asked.token, response);
     }
 }

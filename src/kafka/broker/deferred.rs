@@ -71,7 +71,10 @@ enum Wait {
 
 impl DeferredRequests {
     pub(super) fn next_deadline(&self) -> Option<Instant> {
-        self.by_conn.values().filter_map(|queue| Some(queue.front()?.deadline)).min()
+        self.by_conn
+            .values()
+            .filter_map(|queue| Some(queue.front()?.deadline))
+            .min()
     }
 }
 
@@ -89,7 +92,12 @@ impl Broker {
 
         let wait = Wait::Replay(if is_ahead { known_end } else { Offset::ZERO });
         let deadline = asked.now + WAIT_MAX;
-        self.deferred_of(conn).push_back(Deferred { asked, body, wait, deadline });
+        self.deferred_of(conn).push_back(Deferred {
+            asked,
+            body,
+            wait,
+            deadline,
+        });
     }
 
     /// Serves a client's request that needs no controller, when its topics and its coordinator are ready.
@@ -97,16 +105,28 @@ impl Broker {
         let is_own = self.connections.is_own_client(conn);
         let may_wait = is_own || self.test_profile.is_some();
         let wait = match &body {
-            Frozen(request) if may_wait && self.quorum.hears_leader() => self.begin_wait(&asked, request),
+            Frozen(request) if may_wait && self.quorum.hears_leader() => {
+                self.begin_wait(&asked, request)
+            }
             _ => None,
         };
         let Some(wait) = wait.filter(|wait| !self.is_over(wait)) else {
             return self.serve_here(asked, body);
         };
 
-        let deadline = asked.now + if is_own { WAIT_MAX } else { TEST_PROFILE_WAIT_MAX };
+        let deadline = asked.now
+            + if is_own {
+                WAIT_MAX
+            } else {
+                TEST_PROFILE_WAIT_MAX
+            };
         // Whatever else waits on this connection has come later.
-        self.deferred_of(conn).push_front(Deferred { asked, body, wait, deadline });
+        self.deferred_of(conn).push_front(Deferred {
+            asked,
+            body,
+            wait,
+            deadline,
+        });
     }
 
     /// Serves the requests whose wait is over. Returns false if there was none.
@@ -127,8 +147,9 @@ impl Broker {
 
     /// Takes the controller's reply to an automatic creation of `topics`.
     pub(super) fn creation_ended(&mut self, topics: Vec<TopicName>, reply: &Reply) {
-        let (created, refused): (Vec<_>, Vec<_>) =
-            topics.into_iter().partition(|topic| exists_after(reply, topic));
+        let (created, refused): (Vec<_>, Vec<_>) = topics
+            .into_iter()
+            .partition(|topic| exists_after(reply, topic));
         for topic in &created {
             self.creating.remove(topic);
         }
@@ -148,11 +169,18 @@ impl Broker {
     }
 
     /// Serves the first request of each connection for as long as it `is_due`. Returns false if none was.
-    fn resume_deferred(&mut self, now: Instant, is_due: impl Fn(&Self, Conn, &Deferred) -> bool) -> bool {
+    fn resume_deferred(
+        &mut self,
+        now: Instant,
+        is_due: impl Fn(&Self, Conn, &Deferred) -> bool,
+    ) -> bool {
         let mut has_resumed = false;
         let conns: Vec<Conn> = self.deferred.by_conn.keys().copied().collect();
         for conn in conns {
-            while self.first_deferred(conn).is_some_and(|deferred| is_due(self, conn, deferred)) {
+            while self
+                .first_deferred(conn)
+                .is_some_and(|deferred| is_due(self, conn, deferred))
+            {
                 self.resume_first(now, conn);
                 has_resumed = true;
             }
@@ -165,8 +193,15 @@ impl Broker {
     }
 
     fn resume_first(&mut self, now: Instant, conn: Conn) {
-        let Some(queue) = self.deferred.by_conn.get_mut(&conn) else { return };
-        let Some(Deferred { asked, body, wait, .. }) = queue.pop_front() else { return };
+        let Some(queue) = self.deferred.by_conn.get_mut(&conn) else {
+            return;
+        };
+        let Some(Deferred {
+            asked, body, wait, ..
+        }) = queue.pop_front()
+        else {
+            return;
+        };
         if queue.is_empty() {
             self.deferred.by_conn.remove(&conn);
             self.connections.hold(conn, false);
@@ -183,19 +218,21 @@ impl Broker {
     fn begin_wait(&mut self, asked: &Asked, request: &Request) -> Option<Wait> {
         let wait = match request {
             Request::Metadata(request) => Wait::Topics(self.create_named_topics(asked, request)),
-            Request::FindCoordinator(request) => {
-                Wait::Topics(vec![self.create_coordinators_topic(asked.now, request.key_type)?])
-            }
-            Request::ShareFetch(request) if request.share_session_epoch == 0 => {
-                Wait::Topics(vec![self.create_coordinators_topic(asked.now, KeyType::Share as i8)?])
-            }
+            Request::FindCoordinator(request) => Wait::Topics(vec![
+                self.create_coordinators_topic(asked.now, request.key_type)?,
+            ]),
+            Request::ShareFetch(request) if request.share_session_epoch == 0 => Wait::Topics(vec![
+                self.create_coordinators_topic(asked.now, KeyType::Share as i8)?,
+            ]),
             Request::InitProducerId(request) => {
                 Wait::Producer(request.transactional_id.as_ref()?.to_string())
             }
             Request::AddPartitionsToTxn(request) => {
                 Wait::Markers(request.v3_and_below_transactional_id.to_string())
             }
-            Request::AddOffsetsToTxn(request) => Wait::Markers(request.transactional_id.to_string()),
+            Request::AddOffsetsToTxn(request) => {
+                Wait::Markers(request.transactional_id.to_string())
+            }
             Request::EndTxn(request) => Wait::Markers(request.transactional_id.to_string()),
             request => Wait::Group(group_of(request)?.to_owned()),
         };
@@ -208,13 +245,16 @@ impl Broker {
             // A new leader may have truncated the log meanwhile.
             Wait::Replay(end) => self.replayed >= self.quorum.known_end_offset().min(*end),
             Wait::Topics(topics) => topics.iter().all(|topic| {
-                let is_created = self.image.topic_id(topic).is_some() && !self.creating.contains(topic);
+                let is_created =
+                    self.image.topic_id(topic).is_some() && !self.creating.contains(topic);
                 is_created || self.deferred.refused_topics.contains(topic)
             }),
             Wait::Group(group) => {
                 self.coordinators.groups.serves(group) != Err(ErrorCode::CoordinatorLoadInProgress)
             }
-            Wait::Producer(id) => !transactions.is_ending(id) && !is_getting_ready(transactions, id),
+            Wait::Producer(id) => {
+                !transactions.is_ending(id) && !is_getting_ready(transactions, id)
+            }
             Wait::Markers(id) => !transactions.is_ending(id),
         }
     }
@@ -246,7 +286,10 @@ impl Broker {
 
     /// True if the fetcher knows of a partition or a leader epoch that this broker does not.
     fn is_fetch_ahead(&self, request: &FetchRequest) -> bool {
-        let mut topics = request.topics.iter().filter(|topic| topic.topic_id != TopicId::METADATA.0);
+        let mut topics = request
+            .topics
+            .iter()
+            .filter(|topic| topic.topic_id != TopicId::METADATA.0);
         topics.any(|topic| {
             topic.partitions.iter().any(|wanted| {
                 let state = self.named_partition(&topic.topic, topic.topic_id, wanted.partition);
@@ -256,7 +299,12 @@ impl Broker {
     }
 
     /// A request names a topic by its id, or in older versions by its name.
-    fn named_partition(&self, name: &messages::TopicName, id: Uuid, index: i32) -> Option<&PartitionState> {
+    fn named_partition(
+        &self,
+        name: &messages::TopicName,
+        id: Uuid,
+        index: i32,
+    ) -> Option<&PartitionState> {
         let id = match id.is_nil() {
             true => self.image.topic_id(&TopicName::from(name.as_str()))?,
             false => TopicId(id),
@@ -272,9 +320,10 @@ fn group_of(request: &Request) -> Option<&str> {
         Request::JoinGroup(request) => &request.group_id,
         Request::ConsumerGroupHeartbeat(request) => &request.group_id,
         Request::ShareGroupHeartbeat(request) => &request.group_id,
-        Request::OffsetFetch(request) => {
-            request.groups.first().map_or(&request.group_id, |group| &group.group_id)
-        }
+        Request::OffsetFetch(request) => request
+            .groups
+            .first()
+            .map_or(&request.group_id, |group| &group.group_id),
         Request::DescribeGroups(request) => request.groups.first()?,
         _ => return None,
     };
@@ -283,7 +332,14 @@ fn group_of(request: &Request) -> Option<&str> {
 
 /// True if the controller's reply to a CreateTopics says that the topic is there.
 fn exists_after(reply: &Reply, topic: &TopicName) -> bool {
-    let Reply::Response(Response::CreateTopics(response)) = reply else { return false };
-    let result = response.topics.iter().find(|result| result.name.as_str() == topic.as_str());
-    result.is_some_and(|result| [0, ErrorCode::TopicAlreadyExists.code()].contains(&result.error_code))
+    let Reply::Response(Response::CreateTopics(response)) = reply else {
+        return false;
+    };
+    let result = response
+        .topics
+        .iter()
+        .find(|result| result.name.as_str() == topic.as_str());
+    result.is_some_and(|result| {
+        [0, ErrorCode::TopicAlreadyExists.code()].contains(&result.error_code)
+    })
 }

@@ -11,8 +11,8 @@ use tabmq_protocol::messages::describe_configs_response::{
 };
 use tabmq_protocol::messages::list_config_resources_response::ConfigResource;
 use tabmq_protocol::messages::{
-    self, DescribeClusterRequest, DescribeClusterResponse, DescribeConfigsRequest, DescribeConfigsResponse,
-    ListConfigResourcesRequest, ListConfigResourcesResponse,
+    self, DescribeClusterRequest, DescribeClusterResponse, DescribeConfigsRequest,
+    DescribeConfigsResponse, ListConfigResourcesRequest, ListConfigResourcesResponse,
 };
 use tabmq_protocol::{ErrorCode, Refuse, Serve, StrBytes};
 
@@ -36,10 +36,15 @@ impl Broker {
                 ErrorCode::MismatchedEndpointType,
                 "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER",
             )),
-            _ => Some((ErrorCode::UnsupportedEndpointType, "Unsupported endpoint type")),
+            _ => Some((
+                ErrorCode::UnsupportedEndpointType,
+                "Unsupported endpoint type",
+            )),
         };
         if let Some((error, message)) = refused {
-            return self.fx.reply(token, request.refuse(version, error, message));
+            return self
+                .fx
+                .reply(token, request.refuse(version, error, message));
         }
         let brokers = self
             .image
@@ -61,12 +66,18 @@ impl Broker {
         let response = response
             .with_error_message(None)
             .with_cluster_id(StrBytes::from_string(self.config.cluster_id.clone()))
-            .with_controller_id(messages::BrokerId(self.quorum.leader().map_or(-1, |id| id.0)))
+            .with_controller_id(messages::BrokerId(
+                self.quorum.leader().map_or(-1, |id| id.0),
+            ))
             .with_brokers(brokers);
         self.fx.reply(token, response);
     }
 
-    pub(super) fn serve_describe_configs(&mut self, token: ReplyToken, request: &DescribeConfigsRequest) {
+    pub(super) fn serve_describe_configs(
+        &mut self,
+        token: ReplyToken,
+        request: &DescribeConfigsRequest,
+    ) {
         let results = request.resources.iter().map(|asked| {
             let result = DescribeConfigsResult::default()
                 .with_resource_type(asked.resource_type)
@@ -74,7 +85,11 @@ impl Broker {
             match self.configs_of(asked) {
                 Ok(entries) => {
                     // An empty list asks for all keys.
-                    let keys = asked.configuration_keys.iter().flatten().collect::<Vec<_>>();
+                    let keys = asked
+                        .configuration_keys
+                        .iter()
+                        .flatten()
+                        .collect::<Vec<_>>();
                     let wanted = |entry: &ConfigEntry| {
                         keys.is_empty() || keys.iter().any(|key| key.as_str() == entry.name)
                     };
@@ -104,11 +119,19 @@ impl Broker {
             0 => *kind == Resource::CLIENT_METRICS,
             _ => request.resource_types.is_empty() || request.resource_types.contains(kind),
         };
-        let topics = self.image.topics().map(|(_, topic)| (Resource::TOPIC, topic.name.to_string()));
-        let brokers =
-            |kind: i8| self.image.brokers().map(move |(id, _)| (kind, id.to_string())).collect::<Vec<_>>();
+        let topics = self
+            .image
+            .topics()
+            .map(|(_, topic)| (Resource::TOPIC, topic.name.to_string()));
+        let brokers = |kind: i8| {
+            self.image
+                .brokers()
+                .map(move |(id, _)| (kind, id.to_string()))
+                .collect::<Vec<_>>()
+        };
         let others = self.image.configured();
-        let others = others.filter(|of| matches!(of, Resource::Group(_) | Resource::ClientMetrics(_)));
+        let others =
+            others.filter(|of| matches!(of, Resource::Group(_) | Resource::ClientMetrics(_)));
         let resources = topics
             .chain(brokers(Resource::BROKER))
             .chain(brokers(Resource::BROKER_LOGGER))
@@ -119,22 +142,30 @@ impl Broker {
                     .with_resource_type(kind)
                     .with_resource_name(StrBytes::from_string(name))
             });
-        let response = ListConfigResourcesResponse::default().with_config_resources(resources.collect());
+        let response =
+            ListConfigResourcesResponse::default().with_config_resources(resources.collect());
         self.fx.reply(token, response);
     }
 
-    fn configs_of(&self, asked: &DescribeConfigsResource) -> Result<Vec<ConfigEntry>, (ErrorCode, String)> {
+    fn configs_of(
+        &self,
+        asked: &DescribeConfigsResource,
+    ) -> Result<Vec<ConfigEntry>, (ErrorCode, String)> {
         let name = asked.resource_name.as_str();
         let refused = |message: String| Err((ErrorCode::InvalidRequest, message));
         match asked.resource_type {
             Resource::TOPIC => {
-                check_topic_name(name).map_err(|reason| (ErrorCode::InvalidTopicException, reason))?;
+                check_topic_name(name)
+                    .map_err(|reason| (ErrorCode::InvalidTopicException, reason))?;
                 let topic = TopicName::from(name);
                 if self.image.topic_id(&topic).is_none() {
                     let message = format!("The topic '{topic}' does not exist.");
                     return Err((ErrorCode::UnknownTopicOrPartition, message));
                 }
-                Ok(topic_entries(&self.config, &self.image.configs(&Resource::Topic(topic))))
+                Ok(topic_entries(
+                    &self.config,
+                    &self.image.configs(&Resource::Topic(topic)),
+                ))
             }
             Resource::BROKER if name.is_empty() => Ok(self.config.shared_entries()),
             Resource::BROKER => match name.parse::<i32>() {
@@ -160,9 +191,14 @@ impl Broker {
             }
             Resource::CLIENT_METRICS => {
                 let subscription = Resource::ClientMetrics(name.to_owned());
-                Ok(client_metrics_entries(&self.config, &self.image.configs(&subscription)))
+                Ok(client_metrics_entries(
+                    &self.config,
+                    &self.image.configs(&subscription),
+                ))
             }
-            Resource::GROUP if name.is_empty() => refused("Group name must not be empty".to_owned()),
+            Resource::GROUP if name.is_empty() => {
+                refused("Group name must not be empty".to_owned())
+            }
             Resource::GROUP => {
                 let group = Resource::Group(name.to_owned());
                 Ok(group_entries(&self.config, &self.image.configs(&group)))
@@ -174,13 +210,19 @@ impl Broker {
 
 fn describe(entry: ConfigEntry, request: &DescribeConfigsRequest) -> DescribeConfigsResourceResult {
     let source = entry.source() as i8;
-    let synonyms = entry.synonyms.into_iter().filter(|_| request.include_synonyms).map(|synonym| {
-        DescribeConfigsSynonym::default()
-            .with_name(StrBytes::from_string(synonym.name))
-            .with_value(Some(StrBytes::from_string(synonym.value)))
-            .with_source(synonym.source as i8)
-    });
-    let doc = request.include_documentation.then(|| StrBytes::from_static_str(entry.doc));
+    let synonyms = entry
+        .synonyms
+        .into_iter()
+        .filter(|_| request.include_synonyms)
+        .map(|synonym| {
+            DescribeConfigsSynonym::default()
+                .with_name(StrBytes::from_string(synonym.name))
+                .with_value(Some(StrBytes::from_string(synonym.value)))
+                .with_source(synonym.source as i8)
+        });
+    let doc = request
+        .include_documentation
+        .then(|| StrBytes::from_static_str(entry.doc));
     DescribeConfigsResourceResult::default()
         .with_name(StrBytes::from_string(entry.name))
         .with_value(entry.value.map(StrBytes::from_string))

@@ -9,7 +9,9 @@ use tabmq_effects::ReplyToken;
 use tabmq_protocol::messages::describe_topic_partitions_response::{
     Cursor, DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic,
 };
-use tabmq_protocol::messages::{self, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse};
+use tabmq_protocol::messages::{
+    self, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse,
+};
 use tabmq_protocol::{ErrorCode, Refuse, Serve, StrBytes};
 
 use super::metadata::TOPIC_OPERATIONS;
@@ -25,16 +27,32 @@ impl Broker {
         token: ReplyToken,
         request: &DescribeTopicPartitionsRequest,
     ) {
-        if request.cursor.as_ref().is_some_and(|cursor| cursor.partition_index < 0) {
-            return self.fx.reply(token, request.refuse(0, ErrorCode::InvalidRequest, ""));
+        if request
+            .cursor
+            .as_ref()
+            .is_some_and(|cursor| cursor.partition_index < 0)
+        {
+            return self
+                .fx
+                .reply(token, request.refuse(0, ErrorCode::InvalidRequest, ""));
         }
-        let mut names: SortedSet<TopicName> =
-            request.topics.iter().map(|topic| TopicName::from(topic.name.as_str())).collect();
+        let mut names: SortedSet<TopicName> = request
+            .topics
+            .iter()
+            .map(|topic| TopicName::from(topic.name.as_str()))
+            .collect();
         if names.is_empty() {
-            names = self.image.topics().map(|(_, topic)| topic.name.clone()).collect();
+            names = self
+                .image
+                .topics()
+                .map(|(_, topic)| topic.name.clone())
+                .collect();
         }
         let (first, mut from) = match &request.cursor {
-            Some(cursor) => (TopicName::from(cursor.topic_name.as_str()), cursor.partition_index),
+            Some(cursor) => (
+                TopicName::from(cursor.topic_name.as_str()),
+                cursor.partition_index,
+            ),
             None => (TopicName::from(""), 0),
         };
         names.retain(|name| *name >= first);
@@ -42,7 +60,11 @@ impl Broker {
         let mut left = asked.clamp(1, PARTITIONS_MAX);
         let mut response = DescribeTopicPartitionsResponse::default();
         for name in names {
-            let start = if name == first { std::mem::take(&mut from) } else { 0 };
+            let start = if name == first {
+                std::mem::take(&mut from)
+            } else {
+                0
+            };
             let wire = messages::TopicName(StrBytes::from_string(name.to_string()));
             let mut answer = DescribeTopicPartitionsResponseTopic::default()
                 .with_name(Some(wire.clone()))
@@ -57,14 +79,22 @@ impl Broker {
                 continue;
             };
             let next_cursor = |index: i32| {
-                Some(Cursor::default().with_topic_name(wire.clone()).with_partition_index(index))
+                Some(
+                    Cursor::default()
+                        .with_topic_name(wire.clone())
+                        .with_partition_index(index),
+                )
             };
             if left == 0 {
                 response.next_cursor = next_cursor(start);
                 break;
             }
             let rest: SortedMap<_, _> = topic.partitions.range(PartitionIndex(start)..).collect();
-            let told = rest.iter().take(left).map(|(index, state)| self.describe(**index, state)).collect();
+            let told = rest
+                .iter()
+                .take(left)
+                .map(|(index, state)| self.describe(**index, state))
+                .collect();
             answer.topic_id = id.0;
             answer.is_internal = InternalTopic::named(name.as_str()).is_some();
             answer.partitions = told;
@@ -84,8 +114,15 @@ impl Broker {
         partition: PartitionIndex,
         state: &PartitionState,
     ) -> DescribeTopicPartitionsResponsePartition {
-        let ids = |ids: &[BrokerId]| ids.iter().map(|id| messages::BrokerId(id.0)).collect::<Vec<_>>();
-        let error = state.leader.is_none().then_some(ErrorCode::LeaderNotAvailable);
+        let ids = |ids: &[BrokerId]| {
+            ids.iter()
+                .map(|id| messages::BrokerId(id.0))
+                .collect::<Vec<_>>()
+        };
+        let error = state
+            .leader
+            .is_none()
+            .then_some(ErrorCode::LeaderNotAvailable);
         DescribeTopicPartitionsResponsePartition::default()
             .with_error_code(tabmq_protocol::error::code_of(error))
             .with_partition_index(partition.0)

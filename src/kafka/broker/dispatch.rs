@@ -12,9 +12,12 @@ use tabmq_effects::{Call, Reply, ReplyToken, Turn};
 use tabmq_protocol::any::AnyFrame;
 use tabmq_protocol::any::AnyRequest::{self, Added, Frozen};
 use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
-use tabmq_protocol::messages::{ApiVersionsRequest, EnvelopeRequest, FetchRequest, InitProducerIdRequest};
+use tabmq_protocol::messages::{
+    ApiVersionsRequest, EnvelopeRequest, FetchRequest, InitProducerIdRequest,
+};
 use tabmq_protocol::{
-    Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, Serve, StrBytes, added, caller_of,
+    Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, Serve, StrBytes, added,
+    caller_of,
 };
 
 use super::connections::Conn;
@@ -27,7 +30,13 @@ const SAFE_DOWNGRADE: i8 = 2;
 impl Broker {
     /// Serves a request that came in on the connection `from`.
     pub(super) fn serve(&mut self, now: Instant, token: ReplyToken, from: Conn, request: AnyFrame) {
-        let AnyFrame { api, version, client_id, body, .. } = request;
+        let AnyFrame {
+            api,
+            version,
+            client_id,
+            body,
+            ..
+        } = request;
         let client = match from {
             Conn::Peer { .. } => None,
             Conn::Client(_) if api.caller == Caller::Peer => return self.refuse_caller(token),
@@ -37,23 +46,38 @@ impl Broker {
             }),
         };
         if let Some(client) = &client {
-            self.quotas.serves(&self.image, || (self.connections.user(from), client.client_id.clone()));
+            self.quotas.serves(&self.image, || {
+                (self.connections.user(from), client.client_id.clone())
+            });
         }
-        self.serve_after_replay(from, Asked { now, token, version, client }, body);
+        self.serve_after_replay(
+            from,
+            Asked {
+                now,
+                token,
+                version,
+                client,
+            },
+            body,
+        );
     }
 
     /// Goes on with a request for which this broker's metadata is new enough.
     pub(super) fn serve_replayed(&mut self, from: Conn, asked: Asked, body: AnyRequest) {
         match (from, body) {
             (Conn::Client(_), body) => self.serve_client(from, asked, body),
-            (Conn::Peer { .. }, Frozen(body)) => self.serve_peer(asked.now, asked.token, asked.version, body),
+            (Conn::Peer { .. }, Frozen(body)) => {
+                self.serve_peer(asked.now, asked.token, asked.version, body)
+            }
             (Conn::Peer { .. }, Added(_)) => self.refuse_caller(asked.token),
         }
     }
 
     /// Refuses a request that only clients, or only brokers, may send.
     fn refuse_caller(&mut self, token: ReplyToken) {
-        self.fx.replies.push_back((token, Reply::Close(ErrorCode::InvalidRequest)));
+        self.fx
+            .replies
+            .push_back((token, Reply::Close(ErrorCode::InvalidRequest)));
     }
 
     /// The connection on which a request came in.
@@ -74,14 +98,28 @@ impl Broker {
     }
 
     /// Serves a request of a broker, which may be this one.
-    pub(super) fn serve_peer(&mut self, now: Instant, token: ReplyToken, version: i16, body: Request) {
+    pub(super) fn serve_peer(
+        &mut self,
+        now: Instant,
+        token: ReplyToken,
+        version: i16,
+        body: Request,
+    ) {
         if caller_of(body.key()) == Caller::Client {
             return self.refuse_caller(token);
         }
         if let Request::OffsetForLeaderEpoch(question) = &body {
             return self.fx.reply(token, self.replicas.log_ends(question));
         }
-        self.serve_here(Asked { now, token, version, client: None }, Frozen(body));
+        self.serve_here(
+            Asked {
+                now,
+                token,
+                version,
+                client: None,
+            },
+            Frozen(body),
+        );
     }
 
     fn serve_client(&mut self, conn: Conn, asked: Asked, mut body: AnyRequest) {
@@ -92,7 +130,9 @@ impl Broker {
         }
 
         let reply = match &mut body {
-            Frozen(body) => self.refuse_hidden(&asked, body).or_else(|| self.fault_for(&asked, body)),
+            Frozen(body) => self
+                .refuse_hidden(&asked, body)
+                .or_else(|| self.fault_for(&asked, body)),
             Added(body) => self.faults.for_added(&asked, body),
         };
         if let Some(reply) = reply {
@@ -101,9 +141,10 @@ impl Broker {
         if let Frozen(body) = &body
             && let Err(message) = repeats::check(body)
         {
-            return self
-                .fx
-                .reply(asked.token, body.refuse(asked.version, ErrorCode::InvalidRequest, &message));
+            return self.fx.reply(
+                asked.token,
+                body.refuse(asked.version, ErrorCode::InvalidRequest, &message),
+            );
         }
 
         if let (Frozen(body), Some(client)) = (&mut body, &asked.client) {
@@ -122,7 +163,12 @@ impl Broker {
 
     /// Passes a request to the part of this broker that serves it.
     pub(super) fn serve_here(&mut self, asked: Asked, body: AnyRequest) {
-        let &Asked { now, token, version, .. } = &asked;
+        let &Asked {
+            now,
+            token,
+            version,
+            ..
+        } = &asked;
         let body = match body {
             Frozen(body) => body,
             Added(body) => match body.for_part() {
@@ -135,53 +181,103 @@ impl Broker {
             PartRequest::Replicas(request) => {
                 request.serve_by(
                     &mut self.replicas,
-                    Call { turn: Turn { now, fx: &mut self.fx }, token, version },
+                    Call {
+                        turn: Turn {
+                            now,
+                            fx: &mut self.fx,
+                        },
+                        token,
+                        version,
+                    },
                 );
             }
             // The states of share groups are deleted before the groups.
-            PartRequest::Groups(GroupRequest::DeleteGroups(request)) => Serve::serve(self, request, asked),
+            PartRequest::Groups(GroupRequest::DeleteGroups(request)) => {
+                Serve::serve(self, request, asked)
+            }
             PartRequest::Groups(request) => self.serve_group(asked, request),
             PartRequest::Transactions(request) => request.serve_by(
                 &mut self.coordinators.transactions,
-                Call { turn: Turn { now, fx: &mut self.fx }, token, version },
+                Call {
+                    turn: Turn {
+                        now,
+                        fx: &mut self.fx,
+                    },
+                    token,
+                    version,
+                },
             ),
             PartRequest::Shares(request) => {
-                let call = Call { turn: Turn { now, fx: &mut self.fx }, token, version };
+                let call = Call {
+                    turn: Turn {
+                        now,
+                        fx: &mut self.fx,
+                    },
+                    token,
+                    version,
+                };
                 // Another broker may know of a partition before this one does.
                 let exists = |log: LogId| {
-                    asked.client.is_none() || self.image.partition(log.topic_id, log.partition).is_some()
+                    asked.client.is_none()
+                        || self.image.partition(log.topic_id, log.partition).is_some()
                 };
                 self.coordinators.shares.handle(request, call, &exists);
             }
             PartRequest::Controller(request) => self.serve_when_active(asked, request),
             PartRequest::Quorum(request) => {
-                self.quorum
-                    .handle_request(request, Call { turn: Turn { now, fx: &mut self.fx }, token, version });
+                self.quorum.handle_request(
+                    request,
+                    Call {
+                        turn: Turn {
+                            now,
+                            fx: &mut self.fx,
+                        },
+                        token,
+                        version,
+                    },
+                );
             }
         }
     }
 
     fn serve_group(&mut self, asked: Asked, mut request: GroupRequest) {
-        let Asked { now, token, version, client } = asked;
+        let Asked {
+            now,
+            token,
+            version,
+            client,
+        } = asked;
         let feature = match request {
             GroupRequest::ConsumerGroupHeartbeat(_) | GroupRequest::ConsumerGroupDescribe(_) => {
                 Some(GROUP_VERSION)
             }
-            GroupRequest::ShareGroupHeartbeat(_) | GroupRequest::ShareGroupDescribe(_) => Some(SHARE_VERSION),
+            GroupRequest::ShareGroupHeartbeat(_) | GroupRequest::ShareGroupDescribe(_) => {
+                Some(SHARE_VERSION)
+            }
             _ => None,
         };
         if feature.is_some_and(|feature| self.caught_up && self.image.feature(feature) == 0) {
-            return self.fx.reply(token, request.refuse(version, ErrorCode::UnsupportedVersion, ""));
+            return self.fx.reply(
+                token,
+                request.refuse(version, ErrorCode::UnsupportedVersion, ""),
+            );
         }
 
         if let GroupRequest::OffsetCommit(commit) = &mut request
-            && self.conn_of(token).is_some_and(|conn| self.connections.is_own_client(conn))
+            && self
+                .conn_of(token)
+                .is_some_and(|conn| self.connections.is_own_client(conn))
         {
             drop_late_offers(&self.coordinators.groups, commit);
         }
 
-        let turn = &mut Turn { now, fx: &mut self.fx };
-        self.coordinators.groups.handle(turn, token, version, client.unwrap_or_default(), request);
+        let turn = &mut Turn {
+            now,
+            fx: &mut self.fx,
+        };
+        self.coordinators
+            .groups
+            .handle(turn, token, version, client.unwrap_or_default(), request);
     }
 
     /// Emits an event with the offsets at which a client reads partitions that this broker leads.
@@ -189,14 +285,18 @@ impl Broker {
         for asked in &fetch.topics {
             let found = match asked.topic.is_empty() {
                 true => self.image.topic(TopicId(asked.topic_id)),
-                false => {
-                    self.image.topic_named(&TopicName::from(asked.topic.as_str())).map(|(_, topic)| topic)
-                }
+                false => self
+                    .image
+                    .topic_named(&TopicName::from(asked.topic.as_str()))
+                    .map(|(_, topic)| topic),
             };
             let Some(topic) = found else { continue };
             for wanted in &asked.partitions {
                 let partition = PartitionIndex(wanted.partition);
-                let leader = topic.partitions.get(&partition).and_then(|state| state.leader);
+                let leader = topic
+                    .partitions
+                    .get(&partition)
+                    .and_then(|state| state.leader);
                 if leader == Some(self.config.node_id) {
                     self.fx.event(ClusterEvent::ConsumerFetched {
                         client_id: client_id.to_owned(),
@@ -217,7 +317,9 @@ impl Broker {
             // The controller forwards these to itself, so that they are sent again if it loses its leadership.
             Added(body) => body.timeout_ms(),
         };
-        let timeout = timeout_ms.and_then(|ms| u64::try_from(ms).ok()).map(Duration::from_millis);
+        let timeout = timeout_ms
+            .and_then(|ms| u64::try_from(ms).ok())
+            .map(Duration::from_millis);
         let longest = self.config.request_timeout();
         let deadline = asked.now + timeout.unwrap_or(longest).min(longest);
         let user = self.user_of(asked.token);
@@ -227,21 +329,45 @@ impl Broker {
     fn open_envelope(&mut self, now: Instant, outer: ReplyToken, envelope: &EnvelopeRequest) {
         let version = 0;
         let Ok(inner) = AnyFrame::decode(Bytes::from(envelope.request_data.to_vec())) else {
-            return self.fx.reply(outer, envelope.refuse(version, ErrorCode::InvalidRequest, ""));
+            return self.fx.reply(
+                outer,
+                envelope.refuse(version, ErrorCode::InvalidRequest, ""),
+            );
         };
         if !is_for_controller(&inner.body) {
-            return self.fx.reply(outer, envelope.refuse(version, ErrorCode::InvalidRequest, ""));
+            return self.fx.reply(
+                outer,
+                envelope.refuse(version, ErrorCode::InvalidRequest, ""),
+            );
         }
         if !self.control.is_active() {
-            return self.fx.reply(outer, envelope.refuse(version, ErrorCode::NotController, ""));
+            return self.fx.reply(
+                outer,
+                envelope.refuse(version, ErrorCode::NotController, ""),
+            );
         }
         let user = forward::user_of(envelope);
-        let origin =
-            Origin::Envelope { outer, version: inner.version, correlation_id: inner.correlation_id, user };
+        let origin = Origin::Envelope {
+            outer,
+            version: inner.version,
+            correlation_id: inner.correlation_id,
+            user,
+        };
         let token = self.token(origin);
         let host = String::new();
-        let client = inner.client_id.map(|id| ClientInfo { client_id: id.to_string(), host });
-        self.serve_here(Asked { now, token, version: inner.version, client }, newest(inner.body));
+        let client = inner.client_id.map(|id| ClientInfo {
+            client_id: id.to_string(),
+            host,
+        });
+        self.serve_here(
+            Asked {
+                now,
+                token,
+                version: inner.version,
+                client,
+            },
+            newest(inner.body),
+        );
     }
 }
 
@@ -250,7 +376,9 @@ fn newest(body: AnyRequest) -> AnyRequest {
     match body {
         Frozen(Request::DeleteTopics(mut delete)) => {
             let named = std::mem::take(&mut delete.topic_names);
-            let states = named.into_iter().map(|name| DeleteTopicState::default().with_name(Some(name)));
+            let states = named
+                .into_iter()
+                .map(|name| DeleteTopicState::default().with_name(Some(name)));
             delete.topics.extend(states);
             Frozen(delete.into())
         }
@@ -270,7 +398,8 @@ fn newest(body: AnyRequest) -> AnyRequest {
 fn is_for_controller(request: &AnyRequest) -> bool {
     match request {
         Frozen(it) => {
-            caller_of(it.key()) == Caller::Client && matches!(it.part(), Part::Controller | Part::Quorum)
+            caller_of(it.key()) == Caller::Client
+                && matches!(it.part(), Part::Controller | Part::Quorum)
         }
         Added(it) => it.part() == added::Part::Controller,
     }
@@ -279,29 +408,55 @@ fn is_for_controller(request: &AnyRequest) -> bool {
 impl Serve<ApiVersionsRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: ApiVersionsRequest, asked: Asked) {
         if let Some(conn) = self.conn_of(asked.token) {
-            self.connections.set_software(conn, &request.client_software_name);
+            self.connections
+                .set_software(conn, &request.client_software_name);
         }
-        let answer = api_versions::answer(&request, asked.version, &self.config, &self.image, self.replayed);
+        let answer = api_versions::answer(
+            &request,
+            asked.version,
+            &self.config,
+            &self.image,
+            self.replayed,
+        );
         self.fx.reply(asked.token, answer);
     }
 }
 
 impl Serve<FetchRequest, Asked, ()> for Broker {
     fn serve(&mut self, mut request: FetchRequest, asked: Asked) {
-        let Asked { now, token, version, client } = asked;
-        let metadata = request.topics.iter().any(|topic| topic.topic_id == TopicId::METADATA.0);
+        let Asked {
+            now,
+            token,
+            version,
+            client,
+        } = asked;
+        let metadata = request
+            .topics
+            .iter()
+            .any(|topic| topic.topic_id == TopicId::METADATA.0);
         if client.is_none() && metadata {
-            let turn = &mut Turn { now, fx: &mut self.fx };
+            let turn = &mut Turn {
+                now,
+                fx: &mut self.fx,
+            };
             return self.quorum.handle_fetch(turn, token, &request);
         }
         if let Some(client) = &client {
             self.tell_positions(&client.client_id, &request);
             if !self.image.quotas().is_empty() {
-                let bytes_max = fetch_bytes_max(&self.image, &self.user_of(token), &client.client_id);
+                let bytes_max =
+                    fetch_bytes_max(&self.image, &self.user_of(token), &client.client_id);
                 request.max_bytes = request.max_bytes.min(bytes_max);
             }
         }
-        let call = Call { turn: Turn { now, fx: &mut self.fx }, token, version };
+        let call = Call {
+            turn: Turn {
+                now,
+                fx: &mut self.fx,
+            },
+            token,
+            version,
+        };
         self.replicas.fetch(call, request, client.is_some());
     }
 }
@@ -310,13 +465,26 @@ impl Serve<InitProducerIdRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: InitProducerIdRequest, asked: Asked) {
         // A producer names both its id and its epoch, or neither (KIP-360).
         if (request.producer_id.0 == -1) != (request.producer_epoch == -1) {
-            return self.fx.reply(asked.token, request.refuse(asked.version, ErrorCode::InvalidRequest, ""));
+            return self.fx.reply(
+                asked.token,
+                request.refuse(asked.version, ErrorCode::InvalidRequest, ""),
+            );
         }
         let host = self.bound_host(asked.token);
-        let turn = Turn { now: asked.now, fx: &mut self.fx };
+        let turn = Turn {
+            now: asked.now,
+            fx: &mut self.fx,
+        };
         if request.transactional_id.is_some() {
-            let call = Call { turn, token: asked.token, version: asked.version };
-            return self.coordinators.transactions.init_producer(request, call, host);
+            let call = Call {
+                turn,
+                token: asked.token,
+                version: asked.version,
+            };
+            return self
+                .coordinators
+                .transactions
+                .init_producer(request, call, host);
         }
         self.producer_ids.init(turn, &self.config, asked.token);
     }

@@ -28,8 +28,13 @@ fn replace<T: Clone>(
     listener: u8,
     entries: impl Iterator<Item = (BrokerId, T)>,
 ) {
-    let others = all.iter().filter(|((of, _), _)| *of != listener).map(|(key, value)| (*key, value.clone()));
-    *all = others.chain(entries.map(|(id, value)| ((listener, id), value))).collect();
+    let others = all
+        .iter()
+        .filter(|((of, _), _)| *of != listener)
+        .map(|(key, value)| (*key, value.clone()));
+    *all = others
+        .chain(entries.map(|(id, value)| ((listener, id), value)))
+        .collect();
 }
 
 impl Endpoints {
@@ -40,13 +45,22 @@ impl Endpoints {
 
     /// Sets the host of each broker that advertises one on a listener.
     pub fn set_hosts(&mut self, listener: u8, hosts: Vec<(BrokerId, String)>) {
-        replace(&mut self.hosts, listener, hosts.into_iter().map(|(id, host)| (id, host.into())));
+        replace(
+            &mut self.hosts,
+            listener,
+            hosts.into_iter().map(|(id, host)| (id, host.into())),
+        );
     }
 
     /// Names the brokers in a response. Like Kafka, it leaves out the brokers that lack the client's listener.
     pub fn readdress(&self, response: &mut Response, reached: &Reached) {
         let port_of = |id| self.ports.get(&(reached.listener, BrokerId(id)));
-        let host_of = |id| self.hosts.get(&(reached.listener, BrokerId(id))).unwrap_or(&reached.host).clone();
+        let host_of = |id| {
+            self.hosts
+                .get(&(reached.listener, BrokerId(id)))
+                .unwrap_or(&reached.host)
+                .clone()
+        };
         macro_rules! each {
             ($brokers:expr, $id:ident) => {
                 $brokers.retain_mut(|broker| {
@@ -66,11 +80,24 @@ impl Endpoints {
             Response::ShareAcknowledge(body) => each!(body.node_endpoints, node_id),
             Response::FindCoordinator(body) => {
                 // Before version 4 the coordinator is in the response itself.
-                let alone = (&mut body.error_code, &body.node_id, &mut body.host, &mut body.port);
+                let alone = (
+                    &mut body.error_code,
+                    &body.node_id,
+                    &mut body.host,
+                    &mut body.port,
+                );
                 let listed = body.coordinators.iter_mut();
-                let listed =
-                    listed.map(|one| (&mut one.error_code, &one.node_id, &mut one.host, &mut one.port));
-                for (error, id, of, port) in listed.chain([alone]).filter(|(error, ..)| **error == 0) {
+                let listed = listed.map(|one| {
+                    (
+                        &mut one.error_code,
+                        &one.node_id,
+                        &mut one.host,
+                        &mut one.port,
+                    )
+                });
+                for (error, id, of, port) in
+                    listed.chain([alone]).filter(|(error, ..)| **error == 0)
+                {
                     match port_of(id.0) {
                         Some(own) => (*of, *port) = (host_of(id.0), i32::from(*own)),
                         None => *error = ErrorCode::CoordinatorNotAvailable.code(),
@@ -98,18 +125,31 @@ mod tests {
         let mut response = response.into();
         let mut endpoints = Endpoints::default();
         endpoints.set_ports(0, vec![(BrokerId(1), 9092)]);
-        endpoints.readdress(&mut response, &Reached { listener: 0, host: "here".into() });
+        endpoints.readdress(
+            &mut response,
+            &Reached {
+                listener: 0,
+                host: "here".into(),
+            },
+        );
         response
     }
 
     #[test]
     fn brokers_get_the_address_of_the_listener_and_those_without_one_are_left_out() {
-        let broker = |id| DescribeClusterBroker::default().with_broker_id(NodeId(id)).with_port(1);
+        let broker = |id| {
+            DescribeClusterBroker::default()
+                .with_broker_id(NodeId(id))
+                .with_port(1)
+        };
         let given = DescribeClusterResponse::default().with_brokers(vec![broker(1), broker(2)]);
         let told = broker(1).with_host("here".into()).with_port(9092);
         let expected = DescribeClusterResponse::default().with_brokers(vec![told]);
         assert_eq!(readdressed(given), expected.into());
-        assert_eq!(readdressed(ProduceResponse::default()), ProduceResponse::default().into());
+        assert_eq!(
+            readdressed(ProduceResponse::default()),
+            ProduceResponse::default().into()
+        );
     }
 
     #[test]
@@ -122,13 +162,23 @@ mod tests {
         endpoints.set_hosts(1, vec![]);
         let leader = |id| NodeEndpoint::default().with_node_id(NodeId(id));
         let at = |id, host: &'static str, port| leader(id).with_host(host.into()).with_port(port);
-        let hints = |leaders| Response::from(ProduceResponse::default().with_node_endpoints(leaders));
+        let hints =
+            |leaders| Response::from(ProduceResponse::default().with_node_endpoints(leaders));
         let told = |listener| {
             let mut response = hints(vec![leader(1), leader(2)]);
-            endpoints.readdress(&mut response, &Reached { listener, host: "here".into() });
+            endpoints.readdress(
+                &mut response,
+                &Reached {
+                    listener,
+                    host: "here".into(),
+                },
+            );
             response
         };
-        assert_eq!(told(0), hints(vec![at(1, "here", 9092), at(2, "proxy", 19093)]));
+        assert_eq!(
+            told(0),
+            hints(vec![at(1, "here", 9092), at(2, "proxy", 19093)])
+        );
         assert_eq!(told(1), hints(vec![at(2, "here", 29093)]));
         assert_eq!(told(2), hints(vec![]));
     }
@@ -139,8 +189,16 @@ mod tests {
         let given = FindCoordinatorResponse::default()
             .with_node_id(NodeId(1))
             .with_coordinators(vec![coordinator(2)]);
-        let Response::FindCoordinator(told) = readdressed(given) else { panic!("another response") };
-        assert_eq!((told.error_code, told.host.as_str(), told.port), (0, "here", 9092));
-        assert_eq!(told.coordinators[0].error_code, ErrorCode::CoordinatorNotAvailable.code());
+        let Response::FindCoordinator(told) = readdressed(given) else {
+            panic!("another response")
+        };
+        assert_eq!(
+            (told.error_code, told.host.as_str(), told.port),
+            (0, "here", 9092)
+        );
+        assert_eq!(
+            told.coordinators[0].error_code,
+            ErrorCode::CoordinatorNotAvailable.code()
+        );
     }
 }

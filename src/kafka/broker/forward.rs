@@ -46,10 +46,22 @@ struct Forwarded {
 
 impl Forwarder {
     /// Forwards a request. The client gets a response by `deadline` at the latest.
-    pub(super) fn accept(&mut self, asked: Asked, user: StrBytes, body: AnyRequest, deadline: Instant) {
+    pub(super) fn accept(
+        &mut self,
+        asked: Asked,
+        user: StrBytes,
+        body: AnyRequest,
+        deadline: Instant,
+    ) {
         self.next += 1;
         let retry_at = Some(asked.now);
-        let forwarded = Forwarded { asked, user, body, deadline, retry_at };
+        let forwarded = Forwarded {
+            asked,
+            user,
+            body,
+            deadline,
+            retry_at,
+        };
         self.requests.insert(self.next, forwarded);
     }
 
@@ -58,11 +70,18 @@ impl Forwarder {
         self.has_controller = controller.is_some();
         let numbers: Vec<u64> = self.requests.keys().copied().collect();
         for number in numbers {
-            let Some(request) = self.requests.get_mut(&number) else { continue };
+            let Some(request) = self.requests.get_mut(&number) else {
+                continue;
+            };
             if request.deadline <= turn.now {
-                let response =
-                    request.body.refuse(request.asked.version, ErrorCode::RequestTimedOut, TIMED_OUT);
-                turn.fx.replies.push_back((request.asked.token, Reply::Response(response)));
+                let response = request.body.refuse(
+                    request.asked.version,
+                    ErrorCode::RequestTimedOut,
+                    TIMED_OUT,
+                );
+                turn.fx
+                    .replies
+                    .push_back((request.asked.token, Reply::Response(response)));
                 self.requests.remove(&number);
                 self.in_flight.retain(|_, waiting| *waiting != number);
                 continue;
@@ -70,11 +89,19 @@ impl Forwarder {
             if request.retry_at.is_none_or(|at| at > turn.now) {
                 continue;
             }
-            let Some(controller) = controller else { continue };
+            let Some(controller) = controller else {
+                continue;
+            };
             let left = request.deadline.since(turn.now);
             let envelope = envelope(request);
             request.retry_at = None;
-            let id = turn.fx.request(Asker::Forwarder, controller, Lane::Forward, envelope.into(), left);
+            let id = turn.fx.request(
+                Asker::Forwarder,
+                controller,
+                Lane::Forward,
+                envelope.into(),
+                left,
+            );
             self.in_flight.insert(id, number);
         }
     }
@@ -89,11 +116,17 @@ impl Forwarder {
 
     /// Handles the controller's response.
     pub fn on_response(&mut self, turn: &mut Turn<'_>, id: RequestId, result: PeerResult) {
-        let Some(number) = self.in_flight.remove(&id) else { return };
-        let Some(request) = self.requests.get_mut(&number) else { return };
+        let Some(number) = self.in_flight.remove(&id) else {
+            return;
+        };
+        let Some(request) = self.requests.get_mut(&number) else {
+            return;
+        };
         match answer(&request.asked, &request.body, result) {
             Some(response) => {
-                turn.fx.replies.push_back((request.asked.token, Reply::Response(response)));
+                turn.fx
+                    .replies
+                    .push_back((request.asked.token, Reply::Response(response)));
                 self.requests.remove(&number);
             }
             None => request.retry_at = Some(turn.now + RETRY),
@@ -102,8 +135,15 @@ impl Forwarder {
 }
 
 /// The request in its own version and with the client's id and user: the controller needs them for the client's quota.
-fn envelope(Forwarded { asked, user, body, .. }: &Forwarded) -> EnvelopeRequest {
-    let client_id = asked.client.as_ref().map(|client| client.client_id.as_str());
+fn envelope(
+    Forwarded {
+        asked, user, body, ..
+    }: &Forwarded,
+) -> EnvelopeRequest {
+    let client_id = asked
+        .client
+        .as_ref()
+        .map(|client| client.client_id.as_str());
     let bytes = match body.clone().encode(asked.version, 0, client_id) {
         Ok(bytes) => bytes,
         Err(error) => panic!("a request that was read can't be written: {error}"),
@@ -126,7 +166,10 @@ fn envelope(Forwarded { asked, user, body, .. }: &Forwarded) -> EnvelopeRequest 
 /// The user that `envelope` has named.
 pub fn user_of(envelope: &EnvelopeRequest) -> StrBytes {
     let mut principal = Reader::new(envelope.request_principal.as_deref().unwrap_or_default());
-    let name = principal.i16().and_then(|_| principal.string()).and_then(|_| principal.string());
+    let name = principal
+        .i16()
+        .and_then(|_| principal.string())
+        .and_then(|_| principal.string());
     name.map_or(ANONYMOUS.into(), StrBytes::from)
 }
 
@@ -145,11 +188,17 @@ pub fn wrap(reply: Reply, version: i16, correlation_id: i32) -> Reply {
 
 /// The response in the envelope, or `None` if the request must be sent again.
 fn answer(asked: &Asked, body: &AnyRequest, result: PeerResult) -> Option<Response> {
-    let Ok(Response::Envelope(envelope)) = result else { return None };
+    let Ok(Response::Envelope(envelope)) = result else {
+        return None;
+    };
     if envelope.error_code != 0 {
         return None;
     }
-    let AnyRequest::Frozen(body) = body else { return Some(envelope.into()) };
+    let AnyRequest::Frozen(body) = body else {
+        return Some(envelope.into());
+    };
     let bytes = envelope.response_data?;
-    decode_response(body.key(), asked.version, bytes).ok().map(|(_, response)| response)
+    decode_response(body.key(), asked.version, bytes)
+        .ok()
+        .map(|(_, response)| response)
 }

@@ -36,7 +36,8 @@ pub(super) struct Hold(Vec<String>);
 impl Hold {
     /// True if this request must wait.
     pub(super) fn stops(&self, frame: &Bytes) -> bool {
-        let is_served = client_id(frame).is_some_and(|id| self.0.iter().any(|own| own.as_bytes() == id));
+        let is_served =
+            client_id(frame).is_some_and(|id| self.0.iter().any(|own| own.as_bytes() == id));
         !is_served && !completes_join(frame)
     }
 }

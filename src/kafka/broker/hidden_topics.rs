@@ -34,28 +34,47 @@ impl Broker {
     /// Tells by a topic's name or id whether it is hidden. `None` if the sender of this request sees all topics.
     fn hidden_from(&self, token: ReplyToken) -> Option<impl Fn(&str, Uuid) -> bool> {
         let hidden = self.hidden_topics.as_ref()?;
-        self.connections.is_external(self.conn_of(token)?).then_some(move |name: &str, id| {
-            hidden.has(name) || self.image.topic(TopicId(id)).is_some_and(|it| hidden.has(it.name.as_str()))
-        })
+        self.connections
+            .is_external(self.conn_of(token)?)
+            .then_some(move |name: &str, id| {
+                hidden.has(name)
+                    || self
+                        .image
+                        .topic(TopicId(id))
+                        .is_some_and(|it| hidden.has(it.name.as_str()))
+            })
     }
 
     /// The reply for a request that names a hidden topic.
     pub(super) fn refuse_hidden(&self, asked: &Asked, body: &mut Request) -> Option<Reply> {
         let is_hidden = self.hidden_from(asked.token)?;
-        let is_refused = faults::topics_in(body).iter().any(|(name, id)| is_hidden(name, *id));
+        let is_refused = faults::topics_in(body)
+            .iter()
+            .any(|(name, id)| is_hidden(name, *id));
         let message = "The topic belongs to the queue server.";
-        is_refused.then(|| faults::refusal(body, asked.version, ErrorCode::TopicAuthorizationFailed, message))
+        is_refused.then(|| {
+            faults::refusal(
+                body,
+                asked.version,
+                ErrorCode::TopicAuthorizationFailed,
+                message,
+            )
+        })
     }
 
     /// Removes the hidden topics that a response has although its request has not named them.
     pub(super) fn omit_hidden(&self, token: ReplyToken, reply: &mut Reply) {
-        let (Some(is_hidden), Reply::Response(response)) = (self.hidden_from(token), reply) else { return };
+        let (Some(is_hidden), Reply::Response(response)) = (self.hidden_from(token), reply) else {
+            return;
+        };
         let refused = ErrorCode::TopicAuthorizationFailed.code();
         match response {
-            Response::Metadata(it) => {
-                it.topics.retain(|it| it.error_code == refused || !is_hidden("", it.topic_id))
+            Response::Metadata(it) => it
+                .topics
+                .retain(|it| it.error_code == refused || !is_hidden("", it.topic_id)),
+            Response::DescribeTopicPartitions(it) => {
+                it.topics.retain(|it| !is_hidden("", it.topic_id))
             }
-            Response::DescribeTopicPartitions(it) => it.topics.retain(|it| !is_hidden("", it.topic_id)),
             Response::DescribeLogDirs(it) => {
                 for dir in &mut it.results {
                     dir.topics.retain(|it| !is_hidden(&it.name, Uuid::nil()));
@@ -67,19 +86,24 @@ impl Broker {
             // A subscription's pattern may match them.
             Response::ConsumerGroupHeartbeat(it) => {
                 if let Some(assignment) = &mut it.assignment {
-                    assignment.topic_partitions.retain(|it| !is_hidden("", it.topic_id));
+                    assignment
+                        .topic_partitions
+                        .retain(|it| !is_hidden("", it.topic_id));
                 }
             }
             Response::ConsumerGroupDescribe(it) => {
                 for member in it.groups.iter_mut().flat_map(|group| &mut group.members) {
                     for assignment in [&mut member.assignment, &mut member.target_assignment] {
-                        assignment.topic_partitions.retain(|it| !is_hidden("", it.topic_id));
+                        assignment
+                            .topic_partitions
+                            .retain(|it| !is_hidden("", it.topic_id));
                     }
                 }
             }
             // A fetch session may have them.
             Response::Fetch(it) => it.responses.retain(|it| {
-                !is_hidden(&it.topic, it.topic_id) || it.partitions.iter().all(|it| it.error_code == refused)
+                !is_hidden(&it.topic, it.topic_id)
+                    || it.partitions.iter().all(|it| it.error_code == refused)
             }),
             _ => {}
         }

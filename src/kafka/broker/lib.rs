@@ -75,7 +75,9 @@ use tabmq_base::time::{Duration, Instant, Skew, Skewed, earliest};
 use tabmq_base::types::{BrokerId, Offset, TopicName};
 use tabmq_controller::{Changes, Controller, MetadataImage};
 use tabmq_coordinator::{ClientInfo, GroupCoordinator, ShareCoordinator, TransactionCoordinator};
-use tabmq_effects::{Asker, Effects, PeerError, PeerResult, Reply, ReplyToken, RequestId, StorageUser, Turn};
+use tabmq_effects::{
+    Asker, Effects, PeerError, PeerResult, Reply, ReplyToken, RequestId, StorageUser, Turn,
+};
 use tabmq_log::Opened;
 use tabmq_log::io::{IoId, IoOp, IoResult};
 use tabmq_protocol::{StrBytes, newest_version};
@@ -203,13 +205,25 @@ enum Origin {
     /// A connection.
     Conn(Place),
     /// The forwarded request in the envelope of `outer`.
-    Envelope { outer: ReplyToken, version: i16, correlation_id: i32, user: StrBytes },
+    Envelope {
+        outer: ReplyToken,
+        version: i16,
+        correlation_id: i32,
+        user: StrBytes,
+    },
     /// The reply for `outer`, once all brokers have replayed the metadata log up to `end`, or after `wait`.
-    Propagating { outer: ReplyToken, end: Offset, wait: Duration },
+    Propagating {
+        outer: ReplyToken,
+        end: Offset,
+        wait: Duration,
+    },
     /// This broker itself: it sent the request to its own address.
     Loopback(RequestId),
     /// No receiver: this broker creates topics that a client's Metadata request named.
-    Creating { topics: Vec<TopicName>, user: StrBytes },
+    Creating {
+        topics: Vec<TopicName>,
+        user: StrBytes,
+    },
 }
 
 /// One broker of a cluster, in combined mode: broker and, if it is one of the voters, controller.
@@ -270,7 +284,13 @@ pub struct Broker {
 }
 
 /// As `Broker::new`, for a host whose two clocks may differ already.
-pub fn start(config: BrokerConfig, found: impl Into<Opened>, seed: u64, now: Instant, skew: Skew) -> Broker {
+pub fn start(
+    config: BrokerConfig,
+    found: impl Into<Opened>,
+    seed: u64,
+    now: Instant,
+    skew: Skew,
+) -> Broker {
     Broker::start(config, found.into(), seed, now, skew)
 }
 
@@ -290,7 +310,13 @@ impl Broker {
         Self::start(config, found.into(), seed, now, Skew::default())
     }
 
-    fn start(config: BrokerConfig, mut recovered: Opened, seed: u64, now: Instant, skew: Skew) -> Self {
+    fn start(
+        config: BrokerConfig,
+        mut recovered: Opened,
+        seed: u64,
+        now: Instant,
+        skew: Skew,
+    ) -> Self {
         let mut rng = Rng::new(seed);
         let mut fx = Effects::default();
         fx.set_skew(skew);
@@ -360,14 +386,25 @@ impl Broker {
             self.metrics.frame_in();
         }
         self.notice_pause(now);
-        if let Input::Opened { conn: Conn::Peer { .. }, .. }
+        if let Input::Opened {
+            conn: Conn::Peer { .. },
+            ..
+        }
         | Input::Closed(Conn::Peer { .. })
         | Input::ShutDown = input
         {
             self.wake(now);
         }
         match input {
-            Input::Frame { from: Conn::Peer { broker, lane, outbound: true }, bytes } => {
+            Input::Frame {
+                from:
+                    Conn::Peer {
+                        broker,
+                        lane,
+                        outbound: true,
+                    },
+                bytes,
+            } => {
                 if let Some((id, result)) = self.connections.response(broker, lane, bytes) {
                     self.peer_answered(now, broker, id, result);
                 }
@@ -403,10 +440,24 @@ impl Broker {
             }
             Input::Completed { io, result } => match self.ios.remove(&io) {
                 Some(StorageUser::Quorum) => {
-                    self.quorum.handle_io(&mut Turn { now, fx: &mut self.fx }, io, result);
+                    self.quorum.handle_io(
+                        &mut Turn {
+                            now,
+                            fx: &mut self.fx,
+                        },
+                        io,
+                        result,
+                    );
                 }
                 Some(StorageUser::Replicas) => {
-                    self.replicas.handle_io(&mut Turn { now, fx: &mut self.fx }, io, result);
+                    self.replicas.handle_io(
+                        &mut Turn {
+                            now,
+                            fx: &mut self.fx,
+                        },
+                        io,
+                        result,
+                    );
                 }
                 // The event follows even if the write failed. The next start then counts as one after a crash.
                 Some(StorageUser::Lifecycle) => self.fx.event(ClusterEvent::ReadyToStop),
@@ -417,7 +468,10 @@ impl Broker {
             Input::Worked(took) => self.quotas.worked(now, &self.image, took),
             Input::ShutDown => self.lifecycle.shut_down(now),
             Input::Tick => {
-                self.replicas.step(&mut Turn { now, fx: &mut self.fx });
+                self.replicas.step(&mut Turn {
+                    now,
+                    fx: &mut self.fx,
+                });
                 self.derive_next_keys(now);
             }
         }
@@ -442,7 +496,13 @@ impl Broker {
     fn replicas_completed(&mut self, now: Instant, results: Vec<(IoId, IoResult)>) {
         if !results.is_empty() && !self.lifecycle.is_halted() {
             self.notice_pause(now);
-            self.replicas.handle_ios(&mut Turn { now, fx: &mut self.fx }, results);
+            self.replicas.handle_ios(
+                &mut Turn {
+                    now,
+                    fx: &mut self.fx,
+                },
+                results,
+            );
             self.settle(now);
         }
     }
@@ -459,7 +519,12 @@ impl Broker {
     }
 
     /// As `Input::Ports` and `Input::Hosts`, which stand for listener 0.
-    pub fn advertise(&mut self, listener: u8, ports: Vec<(BrokerId, u16)>, hosts: Vec<(BrokerId, String)>) {
+    pub fn advertise(
+        &mut self,
+        listener: u8,
+        ports: Vec<(BrokerId, u16)>,
+        hosts: Vec<(BrokerId, String)>,
+    ) {
         self.connections.endpoints.set_ports(listener, ports);
         self.connections.endpoints.set_hosts(listener, hosts);
     }
@@ -515,11 +580,19 @@ impl Broker {
 
     fn opened(&mut self, now: Instant, conn: Conn, host: String) {
         self.connections.opened(conn, host);
-        if let Conn::Peer { broker, outbound: true, .. } = conn
+        if let Conn::Peer {
+            broker,
+            outbound: true,
+            ..
+        } = conn
             && self.connections.has_all_lanes(broker)
         {
-            let turn = &mut Turn { now, fx: &mut self.fx };
-            self.quorum.peer_connected(turn, broker, |other| self.connections.has_all_lanes(other));
+            let turn = &mut Turn {
+                now,
+                fx: &mut self.fx,
+            };
+            self.quorum
+                .peer_connected(turn, broker, |other| self.connections.has_all_lanes(other));
         }
     }
 
@@ -539,10 +612,21 @@ impl Broker {
         for (broker, id) in self.connections.expire(now) {
             self.peer_answered(now, broker, id, Err(PeerError::TimedOut));
         }
-        self.fx.replies.extend(std::iter::from_fn(|| self.faults.pop_due(now)));
-        self.quorum.tick(&mut Turn { now, fx: &mut self.fx });
-        self.replicas.tick(&mut Turn { now, fx: &mut self.fx });
-        self.coordinators.tick(&mut Turn { now, fx: &mut self.fx });
+        self.fx
+            .replies
+            .extend(std::iter::from_fn(|| self.faults.pop_due(now)));
+        self.quorum.tick(&mut Turn {
+            now,
+            fx: &mut self.fx,
+        });
+        self.replicas.tick(&mut Turn {
+            now,
+            fx: &mut self.fx,
+        });
+        self.coordinators.tick(&mut Turn {
+            now,
+            fx: &mut self.fx,
+        });
         loop {
             self.follow_quorum(now);
             self.tick_controller(now);
@@ -555,10 +639,15 @@ impl Broker {
             self.tick_logins(now);
             self.drive_coordinators(now);
             self.end_transactions(now);
-            self.replicas.take_changed_logs().for_each(|log| self.shares.log_changed(log));
+            self.replicas
+                .take_changed_logs()
+                .for_each(|log| self.shares.log_changed(log));
             self.with_shares(now, Shares::tick);
             let controller = self.quorum.leader();
-            let turn = &mut Turn { now, fx: &mut self.fx };
+            let turn = &mut Turn {
+                now,
+                fx: &mut self.fx,
+            };
             if self.known_controller != controller {
                 self.known_controller = controller;
                 self.replicas.set_controller(turn, controller);
@@ -568,9 +657,11 @@ impl Broker {
                 self.lifecycle.register_anew(now);
             }
             let epoch = self.lifecycle.broker_epoch();
-            self.lifecycle.tick(turn, &self.config, controller, self.replayed);
+            self.lifecycle
+                .tick(turn, &self.config, controller, self.replayed);
             self.forwarder.tick(turn, controller);
-            self.producer_ids.tick(turn, &self.config, controller, epoch);
+            self.producer_ids
+                .tick(turn, &self.config, controller, epoch);
             self.finish_shutdown(now);
             let has_resumed = self.release_heartbeats(now);
             let came_back = self.carry_out(now);
@@ -637,7 +728,8 @@ impl Broker {
             });
         }
         while let Some(reason) = self.connections.pop_refusal() {
-            self.outputs.push_back(Output::Event(ClusterEvent::ConnectionRefused { reason }));
+            self.outputs
+                .push_back(Output::Event(ClusterEvent::ConnectionRefused { reason }));
         }
         while let Some(event) = self.fx.events.pop_front() {
             if !self.is_frequent_in_test_profile(&event) {
@@ -651,19 +743,26 @@ impl Broker {
 
     /// Passes a reply to the sender of the request.
     fn answer(&mut self, now: Instant, token: ReplyToken, reply: Reply) {
-        let Some(reply) = self.reply_in_test_profile(now, token, reply) else { return };
+        let Some(reply) = self.reply_in_test_profile(now, token, reply) else {
+            return;
+        };
         if let Some(senders) = &mut self.senders {
             senders.answered(&self.image, token, &reply);
         }
-        let Some(mut reply) = self.faults.pass(now, token, reply) else { return };
+        let Some(mut reply) = self.faults.pass(now, token, reply) else {
+            return;
+        };
         self.omit_hidden(token, &mut reply);
         self.note_delivery(now, token, &reply);
         self.metrics.answered(now, token);
         if let Some(Origin::Conn(place)) = self.origins.get(&token).cloned() {
             self.throttle(now, place, &mut reply);
         }
-        if let (Reply::Response(response), Some(Origin::Conn(place))) = (&reply, self.origins.get(&token)) {
-            self.metrics.served(response, matches!(place.conn, Conn::Client(_)));
+        if let (Reply::Response(response), Some(Origin::Conn(place))) =
+            (&reply, self.origins.get(&token))
+        {
+            self.metrics
+                .served(response, matches!(place.conn, Conn::Client(_)));
         }
         match self.origins.remove(&token) {
             Some(Origin::Conn(place)) => self.connections.reply(place, reply),
@@ -671,7 +770,12 @@ impl Broker {
                 self.control.propagation.hold(now + wait, end, outer, reply)
             }
             Some(Origin::Propagating { outer, .. }) => self.answer(now, outer, reply),
-            Some(Origin::Envelope { outer, version, correlation_id, .. }) => {
+            Some(Origin::Envelope {
+                outer,
+                version,
+                correlation_id,
+                ..
+            }) => {
                 let reply = forward::wrap(reply, version, correlation_id);
                 self.answer(now, outer, reply);
             }
@@ -689,7 +793,9 @@ impl Broker {
 
     /// Throttles a client that exceeds its quotas.
     fn throttle(&mut self, now: Instant, place: Place, reply: &mut Reply) {
-        let Some(asked) = self.connections.asked(place) else { return };
+        let Some(asked) = self.connections.asked(place) else {
+            return;
+        };
         let time = self.quotas.throttle(now, &self.image, &asked, reply);
         if time > Duration::ZERO {
             self.connections.throttle(place.conn, now + time);
@@ -701,7 +807,10 @@ impl Broker {
         if self.is_log_query(from, id) {
             return self.log_query_ended(now, from, &result);
         }
-        let turn = &mut Turn { now, fx: &mut self.fx };
+        let turn = &mut Turn {
+            now,
+            fx: &mut self.fx,
+        };
         match id.asker {
             Asker::Quorum => self.quorum.handle_response(turn, id, from, result),
             Asker::Followers => {

@@ -53,8 +53,8 @@ pub struct Lifecycle {
 impl Lifecycle {
     /// A broker that has just started. `clean_shutdown`: what storage has under `CLEAN_SHUTDOWN_KEY`.
     pub fn new(mut rng: Rng, now: Instant, clean_shutdown: Option<Bytes>) -> Self {
-        let epoch =
-            clean_shutdown.and_then(|bytes| Some(i64::from_be_bytes(bytes.as_ref().try_into().ok()?)));
+        let epoch = clean_shutdown
+            .and_then(|bytes| Some(i64::from_be_bytes(bytes.as_ref().try_into().ok()?)));
         Self {
             incarnation: rng.uuid(),
             rng,
@@ -85,7 +85,9 @@ impl Lifecycle {
     /// Registers again with a new incarnation id. The controller then elects other leaders for the partitions that this
     /// broker leads, and removes it from ISRs with other members. It rejoins them when it has caught up.
     pub fn register_anew(&mut self, now: Instant) {
-        let Some(epoch) = self.epoch.take() else { return };
+        let Some(epoch) = self.epoch.take() else {
+            return;
+        };
         // During a shutdown, naming the old epoch would claim that nothing was lost.
         self.left = (!self.want_shut_down).then_some(epoch);
         self.incarnation = self.rng.uuid();
@@ -163,11 +165,19 @@ impl Lifecycle {
             return;
         };
         self.owes_offset = false;
-        let timeout = config.request_timeout().min(config.broker_session_timeout());
+        let timeout = config
+            .request_timeout()
+            .min(config.broker_session_timeout());
         self.in_flight = Some(match self.epoch {
             None => {
                 let body = registration(config, self.incarnation, self.left);
-                turn.fx.request(Asker::Lifecycle, controller, Lane::Control, body.into(), timeout)
+                turn.fx.request(
+                    Asker::Lifecycle,
+                    controller,
+                    Lane::Control,
+                    body.into(),
+                    timeout,
+                )
             }
             Some(epoch) => {
                 let body = BrokerHeartbeatRequest::default()
@@ -176,14 +186,21 @@ impl Lifecycle {
                     .with_current_metadata_offset(replayed.0)
                     .with_want_fence(false)
                     .with_want_shut_down(self.want_shut_down);
-                turn.fx.request(Asker::Lifecycle, controller, Lane::Control, body.into(), timeout)
+                turn.fx.request(
+                    Asker::Lifecycle,
+                    controller,
+                    Lane::Control,
+                    body.into(),
+                    timeout,
+                )
             }
         });
     }
 
     /// The time at which `tick` has a request to send.
     pub fn next_deadline(&self) -> Option<Instant> {
-        (!self.stopped && !self.lacks_controller && self.in_flight.is_none()).then_some(self.next_at)
+        (!self.stopped && !self.lacks_controller && self.in_flight.is_none())
+            .then_some(self.next_at)
     }
 
     /// Handles the response to a registration or heartbeat. A response to a request from before the controller changed,
@@ -205,7 +222,9 @@ impl Lifecycle {
                 self.epoch = Some(BrokerEpoch(response.broker_epoch));
                 self.left = None;
                 self.fenced = true;
-                turn.fx.event(ClusterEvent::BrokerState { state: "registered" });
+                turn.fx.event(ClusterEvent::BrokerState {
+                    state: "registered",
+                });
                 self.next_at = turn.now;
             }
             Ok(Response::BrokerHeartbeat(response)) if response.error_code == 0 => {
@@ -221,7 +240,10 @@ impl Lifecycle {
                 self.stopped = self.want_shut_down && response.should_shut_down;
             }
             Ok(Response::BrokerHeartbeat(response)) => {
-                let unknown = [ErrorCode::StaleBrokerEpoch.code(), ErrorCode::BrokerIdNotRegistered.code()];
+                let unknown = [
+                    ErrorCode::StaleBrokerEpoch.code(),
+                    ErrorCode::BrokerIdNotRegistered.code(),
+                ];
                 if unknown.contains(&response.error_code) {
                     self.epoch = None;
                     self.fenced = true;
@@ -233,7 +255,11 @@ impl Lifecycle {
 
     /// While this broker waits to be unfenced or to stop, it sends heartbeats more often than the configured interval.
     fn pace(&self) -> Duration {
-        if self.fenced || self.want_shut_down { RETRY } else { Duration::MAX }
+        if self.fenced || self.want_shut_down {
+            RETRY
+        } else {
+            Duration::MAX
+        }
     }
 }
 

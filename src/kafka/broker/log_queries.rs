@@ -25,8 +25,17 @@ impl Broker {
         if !self.control.log_queries.contains_key(&broker)
             && let Some((question, timeout)) = self.control.controller.log_query(heartbeat)
         {
-            let id = self.fx.request(Asker::Lifecycle, broker, Lane::Quorum, question.into(), timeout);
-            let query = self.control.log_queries.entry(broker).or_insert(LogQuery { id, heartbeat: None });
+            let id = self.fx.request(
+                Asker::Lifecycle,
+                broker,
+                Lane::Quorum,
+                question.into(),
+                timeout,
+            );
+            let query = self.control.log_queries.entry(broker).or_insert(LogQuery {
+                id,
+                heartbeat: None,
+            });
             if !self.control.controller.image().is_active(broker) {
                 query.heartbeat = Some((asked, request));
                 return;
@@ -36,7 +45,10 @@ impl Broker {
     }
 
     pub(super) fn is_log_query(&self, to: BrokerId, id: RequestId) -> bool {
-        self.control.log_queries.get(&to).is_some_and(|query| query.id == id)
+        self.control
+            .log_queries
+            .get(&to)
+            .is_some_and(|query| query.id == id)
     }
 
     pub(super) fn log_query_ended(&mut self, now: Instant, from: BrokerId, result: &PeerResult) {
@@ -47,8 +59,11 @@ impl Broker {
             let decision = self.control.controller.logs_reported(now, from, response);
             self.commit(now, None, decision);
         }
-        if let Some((asked, request)) =
-            self.control.log_queries.remove(&from).and_then(|query| query.heartbeat)
+        if let Some((asked, request)) = self
+            .control
+            .log_queries
+            .remove(&from)
+            .and_then(|query| query.heartbeat)
         {
             self.decide(Asked { now, ..asked }, request);
         }

@@ -71,7 +71,9 @@ impl Logins {
 
     /// True if more bytes of this client would only be held.
     pub fn is_behind(&self, conn: Conn) -> bool {
-        self.pending.get(&conn).is_some_and(|pending| !matches!(pending.state, State::Waits(Need::Bytes)))
+        self.pending
+            .get(&conn)
+            .is_some_and(|pending| !matches!(pending.state, State::Waits(Need::Bytes)))
     }
 
     pub fn closed(&mut self, conn: Conn) {
@@ -86,7 +88,10 @@ impl Logins {
     }
 
     pub fn next_deadline(&self) -> Option<Instant> {
-        earliest(self.deadlines.next(), self.waiting_for_keys.front().map(|_| Instant(0)))
+        earliest(
+            self.deadlines.next(),
+            self.waiting_for_keys.front().map(|_| Instant(0)),
+        )
     }
 }
 
@@ -114,14 +119,23 @@ impl Broker {
     pub fn require_login(&mut self, now: Instant, conn: Conn, nonce: Nonce) {
         if self.connections.is_open(conn) {
             let (login, state) = (Login::new(nonce), State::Waits(Need::Bytes));
-            self.logins.pending.insert(conn, Pending { login, state, is_past_faults: false });
+            self.logins.pending.insert(
+                conn,
+                Pending {
+                    login,
+                    state,
+                    is_past_faults: false,
+                },
+            );
             self.logins.deadlines.set(conn, now + LOGIN_TIMEOUT);
         }
     }
 
     /// Takes bytes of a connection whose login is pending.
     pub(super) fn login_received(&mut self, now: Instant, conn: Conn, bytes: &[u8]) {
-        let Some(pending) = self.logins.pending.get_mut(&conn) else { return };
+        let Some(pending) = self.logins.pending.get_mut(&conn) else {
+            return;
+        };
         pending.login.receive(bytes);
         self.logins.unchecked_bytes += bytes.len();
         self.resume_login(now, conn);
@@ -132,8 +146,10 @@ impl Broker {
 
     /// Goes on with a login that has waited for its client.
     pub(super) fn resume_login(&mut self, now: Instant, conn: Conn) {
-        if let Some(Pending { state: State::Waits(Need::Bytes) | State::Blocked, .. }) =
-            self.logins.pending.get(&conn)
+        if let Some(Pending {
+            state: State::Waits(Need::Bytes) | State::Blocked,
+            ..
+        }) = self.logins.pending.get(&conn)
         {
             self.advance_login(now, conn);
         }
@@ -142,8 +158,10 @@ impl Broker {
     /// Goes on with the logins that wait for keys, up to the first whose keys have to be derived.
     pub(super) fn derive_next_keys(&mut self, now: Instant) {
         while let Some(conn) = self.logins.waiting_for_keys.pop_front() {
-            if let Some(Pending { state: State::Waits(Need::Keys(user, mechanism)), .. }) =
-                self.logins.pending.get(&conn)
+            if let Some(Pending {
+                state: State::Waits(Need::Keys(user, mechanism)),
+                ..
+            }) = self.logins.pending.get(&conn)
             {
                 let took_time = self.logins.users.derive_keys(user, *mechanism);
                 self.advance_login(now, conn);
@@ -162,14 +180,25 @@ impl Broker {
             }
         }
         while let Some(conn) = self.logins.deadlines.pop_due(now) {
-            if let Some(Pending { state: State::Delayed, .. }) = self.logins.pending.get(&conn) {
+            if let Some(Pending {
+                state: State::Delayed,
+                ..
+            }) = self.logins.pending.get(&conn)
+            {
                 self.logins.deadlines.set(conn, now + LOGIN_TIMEOUT);
                 self.advance_login(now, conn);
                 continue;
             }
-            let reason = match self.logins.pending.remove(&conn).map(|pending| pending.state) {
+            let reason = match self
+                .logins
+                .pending
+                .remove(&conn)
+                .map(|pending| pending.state)
+            {
                 Some(State::Refused { frame, reason }) => {
-                    frame.into_iter().for_each(|frame| self.connections.send_frame(conn, frame));
+                    frame
+                        .into_iter()
+                        .for_each(|frame| self.connections.send_frame(conn, frame));
                     reason
                 }
                 Some(State::Waits(Need::Changes)) => {
@@ -182,11 +211,25 @@ impl Broker {
     }
 
     /// True if the request is the handshake of an offered login, which then answers it.
-    pub(super) fn begins_offered_login(&mut self, now: Instant, place: Place, request: &AnyFrame) -> bool {
-        let AnyFrame { api, version, correlation_id, client_id, body, .. } = request;
+    pub(super) fn begins_offered_login(
+        &mut self,
+        now: Instant,
+        place: Place,
+        request: &AnyFrame,
+    ) -> bool {
+        let AnyFrame {
+            api,
+            version,
+            correlation_id,
+            client_id,
+            body,
+            ..
+        } = request;
         if api.key == SaslHandshakeRequest::KEY
             && let Some(nonce) = self.logins.offered.remove(&place.conn)
-            && let Ok(frame) = body.clone().encode(*version, *correlation_id, client_id.as_deref())
+            && let Ok(frame) = body
+                .clone()
+                .encode(*version, *correlation_id, client_id.as_deref())
         {
             self.connections.reply(place, Reply::None);
             self.require_login(now, place.conn, nonce);
@@ -202,8 +245,12 @@ impl Broker {
     }
 
     fn advance_login(&mut self, now: Instant, conn: Conn) {
-        let changes = self.has_current_metadata().then(|| self.image.credentials());
-        let Some(pending) = self.logins.pending.get_mut(&conn) else { return };
+        let changes = self
+            .has_current_metadata()
+            .then(|| self.image.credentials());
+        let Some(pending) = self.logins.pending.get_mut(&conn) else {
+            return;
+        };
         let context = Context {
             users: &self.logins.users,
             changes,
@@ -212,15 +259,24 @@ impl Broker {
             },
         };
         pending.state = loop {
-            let request = if pending.is_past_faults { None } else { pending.login.next_request() };
+            let request = if pending.is_past_faults {
+                None
+            } else {
+                pending.login.next_request()
+            };
             pending.is_past_faults |= request.is_some();
             let fault = request.and_then(|request| {
                 let client_id = request.client_id.as_deref().unwrap_or_default();
                 Some((self.faults.take(request.api.key, client_id)?, request))
             });
-            let refused = |frame| Step::Refused { frame, reason: "an injected fault ended the login" };
+            let refused = |frame| Step::Refused {
+                frame,
+                reason: "an injected fault ended the login",
+            };
             let step = match fault {
-                Some((Fault::Error(error), request)) => refused(request.refuse(error, faults::MESSAGE)),
+                Some((Fault::Error(error), request)) => {
+                    refused(request.refuse(error, faults::MESSAGE))
+                }
                 Some((Fault::LostResponse, _)) => refused(None),
                 Some((Fault::Delay(delay), _)) => {
                     self.logins.deadlines.set(conn, now + delay);
@@ -251,7 +307,11 @@ impl Broker {
                     self.logins.deadlines.set(conn, now + REFUSAL_DELAY);
                     break State::Refused { frame, reason };
                 }
-                Step::Accepted { frame, user, unread } => {
+                Step::Accepted {
+                    frame,
+                    user,
+                    unread,
+                } => {
                     self.logins.closed(conn);
                     self.connections.send_frame(conn, frame);
                     self.connections.logged_in(conn, user);
@@ -264,16 +324,22 @@ impl Broker {
     fn limit_login_bytes(&mut self) {
         let logins = &mut self.logins;
         logins.unchecked_bytes = 0;
-        logins.waiting_for_metadata.retain(|conn| logins.pending.contains_key(conn));
-        let mut held: Vec<_> =
-            logins.pending.iter().map(|(conn, pending)| (pending.login.held_bytes(), *conn)).collect();
+        logins
+            .waiting_for_metadata
+            .retain(|conn| logins.pending.contains_key(conn));
+        let mut held: Vec<_> = logins
+            .pending
+            .iter()
+            .map(|(conn, pending)| (pending.login.held_bytes(), *conn))
+            .collect();
         let mut total: usize = held.iter().map(|(bytes, _)| bytes).sum();
         sort_short(&mut held, |a, b| a < b);
         while let Some((bytes, conn)) = held.pop().filter(|_| total > HELD_BYTES_MAX) {
             total -= bytes;
             logins.closed(conn);
-            let reason =
-                format!("clients that have not logged in are above the limit of {HELD_BYTES_MAX} bytes");
+            let reason = format!(
+                "clients that have not logged in are above the limit of {HELD_BYTES_MAX} bytes"
+            );
             self.connections.refuse(conn, reason);
         }
     }

@@ -5,11 +5,15 @@
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{BrokerId, LeaderEpoch, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition};
+use tabmq_base::types::{
+    BrokerId, LeaderEpoch, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition,
+};
 use tabmq_controller::MetadataImage;
 use tabmq_coordinator::{MarkerOrder, TransactionCoordinator};
 use tabmq_effects::{Asker, Lane, PeerResult, RequestId, Turn};
-use tabmq_protocol::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
+use tabmq_protocol::messages::write_txn_markers_request::{
+    WritableTxnMarker, WritableTxnMarkerTopic,
+};
 use tabmq_protocol::messages::write_txn_markers_response::WritableTxnMarkerResult;
 use tabmq_protocol::messages::{self, WriteTxnMarkersRequest};
 use tabmq_protocol::{ErrorCode, Response, StrBytes};
@@ -86,7 +90,15 @@ impl Markers {
             } => {
                 self.orders += 1;
                 let (number, left, asked) = (self.orders, partitions, 0);
-                let ending = Ending { number, coordinator_epoch, producer, commit, version, left, asked };
+                let ending = Ending {
+                    number,
+                    coordinator_epoch,
+                    producer,
+                    commit,
+                    version,
+                    left,
+                    asked,
+                };
                 self.endings.insert((coordinator, id), ending);
                 self.send_at = Some(now);
             }
@@ -96,12 +108,16 @@ impl Markers {
 
     /// Sends each leader one request with the markers of all transactions.
     fn send(&mut self, turn: &mut Turn<'_>, image: &MetadataImage, timeout: Duration) {
-        let mut requests: SortedMap<BrokerId, (Vec<Asked>, Vec<WritableTxnMarker>)> = SortedMap::new();
+        let mut requests: SortedMap<BrokerId, (Vec<Asked>, Vec<WritableTxnMarker>)> =
+            SortedMap::new();
         for (key, ending) in &mut self.endings {
             let mut by_leader: SortedMap<BrokerId, Vec<TopicPartition>> = SortedMap::new();
             ending.left.retain(|tp| {
                 let topic = image.topic_named(&tp.topic).map(|(_, topic)| topic);
-                match topic.and_then(|topic| topic.partitions.get(&tp.partition)).map(|state| state.leader) {
+                match topic
+                    .and_then(|topic| topic.partitions.get(&tp.partition))
+                    .map(|state| state.leader)
+                {
                     Some(Some(leader)) => by_leader.entry(leader).or_default().push(tp.clone()),
                     Some(None) => {
                         self.send_at = Some(turn.now + RETRY);
@@ -116,12 +132,18 @@ impl Markers {
                 ending.asked += partitions.len();
                 let (asked, markers) = requests.entry(leader).or_default();
                 markers.push(ending.marker(&partitions));
-                asked.push(Asked { key: key.clone(), number: ending.number, partitions });
+                asked.push(Asked {
+                    key: key.clone(),
+                    number: ending.number,
+                    partitions,
+                });
             }
         }
         for (leader, (asked, markers)) in requests {
             let body = WriteTxnMarkersRequest::default().with_markers(markers);
-            let id = turn.fx.request(Asker::Markers, leader, Lane::Markers, body.into(), timeout);
+            let id = turn
+                .fx
+                .request(Asker::Markers, leader, Lane::Markers, body.into(), timeout);
             self.in_flight.insert(id, asked);
         }
     }
@@ -133,8 +155,10 @@ impl Markers {
             _ => &[],
         };
         for (at, asked) in self.in_flight.remove(&id).into_iter().flatten().enumerate() {
-            let Some(ending) =
-                self.endings.get_mut(&asked.key).filter(|ending| ending.number == asked.number)
+            let Some(ending) = self
+                .endings
+                .get_mut(&asked.key)
+                .filter(|ending| ending.number == asked.number)
             else {
                 continue;
             };
@@ -146,9 +170,12 @@ impl Markers {
                     _ if mutated(Mutation::FailedMarkerCounts) => {}
                     // Another broker has become the coordinator, and writes the markers, or the transaction has long ended.
                     Some(code)
-                        if [ErrorCode::TransactionCoordinatorFenced, ErrorCode::InvalidProducerEpoch]
-                            .map(ErrorCode::code)
-                            .contains(&code) => {}
+                        if [
+                            ErrorCode::TransactionCoordinatorFenced,
+                            ErrorCode::InvalidProducerEpoch,
+                        ]
+                        .map(ErrorCode::code)
+                        .contains(&code) => {}
                     _ => {
                         ending.left.insert(tp);
                         self.send_at = Some(now + RETRY);
@@ -161,8 +188,12 @@ impl Markers {
     /// Reports the transactions that have all their markers to the coordinator.
     fn report(&mut self, turn: &mut Turn<'_>, transactions: &mut TransactionCoordinator) -> bool {
         let is_done = |ending: &Ending| ending.left.is_empty() && ending.asked == 0;
-        let done: Vec<Key> =
-            self.endings.iter().filter(|(_, ending)| is_done(ending)).map(|(key, _)| key.clone()).collect();
+        let done: Vec<Key> = self
+            .endings
+            .iter()
+            .filter(|(_, ending)| is_done(ending))
+            .map(|(key, _)| key.clone())
+            .collect();
         for key in &done {
             if let Some(ending) = self.endings.remove(key) {
                 transactions.markers_written(turn, key.0, &key.1, ending.producer);
@@ -182,11 +213,16 @@ impl Ending {
     fn marker(&self, partitions: &[TopicPartition]) -> WritableTxnMarker {
         let mut topics: Vec<WritableTxnMarkerTopic> = Vec::new();
         for tp in partitions {
-            match topics.last_mut().filter(|topic| topic.name.as_str() == tp.topic.as_str()) {
+            match topics
+                .last_mut()
+                .filter(|topic| topic.name.as_str() == tp.topic.as_str())
+            {
                 Some(topic) => topic.partition_indexes.push(tp.partition.0),
                 None => topics.push(
                     WritableTxnMarkerTopic::default()
-                        .with_name(messages::TopicName(StrBytes::from_string(tp.topic.to_string())))
+                        .with_name(messages::TopicName(StrBytes::from_string(
+                            tp.topic.to_string(),
+                        )))
                         .with_partition_indexes(vec![tp.partition.0]),
                 ),
             }

@@ -38,7 +38,8 @@ pub(super) const TOPIC_OPERATIONS: i32 =
     1 << 3 | 1 << 4 | 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8 | 1 << 10 | 1 << 11;
 /// The operations that a client may perform on the cluster: create, alter, describe, cluster action, describe configs,
 /// alter configs, idempotent write.
-pub(super) const CLUSTER_OPERATIONS: i32 = 1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 10 | 1 << 11 | 1 << 12;
+pub(super) const CLUSTER_OPERATIONS: i32 =
+    1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 10 | 1 << 11 | 1 << 12;
 
 /// The client that causes the creation of a topic, and its user.
 type Creator = (ClientInfo, StrBytes);
@@ -50,7 +51,12 @@ pub fn auto_creating(broker: &Broker) -> impl Iterator<Item = &TopicName> {
 
 impl Broker {
     fn serve_metadata(&mut self, asked: &Asked, request: &MetadataRequest) {
-        let &Asked { now, token, version, ref client } = asked;
+        let &Asked {
+            now,
+            token,
+            version,
+            ref client,
+        } = asked;
         // Responses before version 12 cannot describe a topic without a name.
         let by_id = |topic: &MetadataRequestTopic| topic.name.is_none() || !topic.topic_id.is_nil();
         if version < BY_ID_VERSION && request.topics.iter().flatten().any(by_id) {
@@ -62,11 +68,16 @@ impl Broker {
             // Version 0 has no null: there an empty list means all.
             Some(topics) => version == 0 && topics.is_empty(),
         };
-        let may_create = request.allow_auto_topic_creation && self.config.auto_create_topics_enable();
+        let may_create =
+            request.allow_auto_topic_creation && self.config.auto_create_topics_enable();
         let mut topics = Vec::new();
         let (mut answered, mut missing) = (SortedSet::new(), Vec::new());
         if all {
-            topics.extend(self.image.topics().map(|(id, topic)| self.describe_topic(id, topic)));
+            topics.extend(
+                self.image
+                    .topics()
+                    .map(|(id, topic)| self.describe_topic(id, topic)),
+            );
         }
         for asked in request.topics.iter().flatten().filter(|_| !all) {
             let id = TopicId(asked.topic_id);
@@ -108,13 +119,17 @@ impl Broker {
             let creator = client.clone().map(|client| (client, self.user_of(token)));
             self.create_missing_topics(now, creator, &missing);
         }
-        let brokers = self.image.brokers().filter(|(_, broker)| !broker.fenced).map(|(id, broker)| {
-            MetadataResponseBroker::default()
-                .with_node_id(messages::BrokerId(id.0))
-                .with_host(StrBytes::from_string(broker.host.clone()))
-                .with_port(i32::from(broker.port))
-                .with_rack(broker.rack.clone().map(StrBytes::from_string))
-        });
+        let brokers = self
+            .image
+            .brokers()
+            .filter(|(_, broker)| !broker.fenced)
+            .map(|(id, broker)| {
+                MetadataResponseBroker::default()
+                    .with_node_id(messages::BrokerId(id.0))
+                    .with_host(StrBytes::from_string(broker.host.clone()))
+                    .with_port(i32::from(broker.port))
+                    .with_rack(broker.rack.clone().map(StrBytes::from_string))
+            });
         if request.include_topic_authorized_operations {
             for topic in topics.iter_mut().filter(|topic| topic.name.is_some()) {
                 topic.topic_authorized_operations = TOPIC_OPERATIONS;
@@ -127,7 +142,9 @@ impl Broker {
         let response = response
             .with_brokers(brokers.collect())
             .with_cluster_id(Some(StrBytes::from_string(self.config.cluster_id.clone())))
-            .with_controller_id(messages::BrokerId(self.controller_for_clients().map_or(-1, |id| id.0)))
+            .with_controller_id(messages::BrokerId(
+                self.controller_for_clients().map_or(-1, |id| id.0),
+            ))
             .with_topics(topics);
         self.fx.reply(token, response);
     }
@@ -144,14 +161,21 @@ impl Broker {
     /// else any unfenced broker, since every broker forwards them.
     fn controller_for_clients(&self) -> Option<BrokerId> {
         let up = |id: &BrokerId| self.image.broker(*id).is_some_and(|broker| !broker.fenced);
-        self.quorum.leader().filter(up).or_else(|| self.image.brokers().map(|(id, _)| id).find(up))
+        self.quorum
+            .leader()
+            .filter(up)
+            .or_else(|| self.image.brokers().map(|(id, _)| id).find(up))
     }
 
     fn describe_topic(&self, id: TopicId, topic: &Topic) -> MetadataResponseTopic {
-        let partitions =
-            topic.partitions.iter().map(|(partition, state)| self.describe_partition(*partition, state));
+        let partitions = topic
+            .partitions
+            .iter()
+            .map(|(partition, state)| self.describe_partition(*partition, state));
         MetadataResponseTopic::default()
-            .with_name(Some(messages::TopicName(StrBytes::from_string(topic.name.to_string()))))
+            .with_name(Some(messages::TopicName(StrBytes::from_string(
+                topic.name.to_string(),
+            ))))
             .with_topic_id(id.0)
             .with_is_internal(InternalTopic::named(topic.name.as_str()).is_some())
             .with_partitions(partitions.collect())
@@ -163,7 +187,10 @@ impl Broker {
         state: &PartitionState,
     ) -> MetadataResponsePartition {
         let ids = |ids: &[BrokerId]| ids.iter().map(|id| messages::BrokerId(id.0)).collect();
-        let error = state.leader.is_none().then_some(ErrorCode::LeaderNotAvailable);
+        let error = state
+            .leader
+            .is_none()
+            .then_some(ErrorCode::LeaderNotAvailable);
         MetadataResponsePartition::default()
             .with_error_code(tabmq_protocol::error::code_of(error))
             .with_partition_index(partition.0)
@@ -181,27 +208,48 @@ impl Broker {
     }
 
     /// Begins the creations that serving the request would cause. Returns the missing topics that are being created.
-    pub(super) fn create_named_topics(&mut self, asked: &Asked, request: &MetadataRequest) -> Vec<TopicName> {
+    pub(super) fn create_named_topics(
+        &mut self,
+        asked: &Asked,
+        request: &MetadataRequest,
+    ) -> Vec<TopicName> {
         if !request.allow_auto_topic_creation || !self.config.auto_create_topics_enable() {
             return Vec::new();
         }
-        let named = request.topics.iter().flatten().filter(|topic| topic.topic_id.is_nil());
+        let named = request
+            .topics
+            .iter()
+            .flatten()
+            .filter(|topic| topic.topic_id.is_nil());
         let missing: SortedSet<String> = named
             .filter_map(|topic| Some(topic.name.as_ref()?.to_string()))
             .filter(|name| check_topic_name(name).is_ok())
-            .filter(|name| self.image.topic_id(&TopicName::from(name.as_str())).is_none())
+            .filter(|name| {
+                self.image
+                    .topic_id(&TopicName::from(name.as_str()))
+                    .is_none()
+            })
             .collect();
         let missing: Vec<String> = missing.into_iter().collect();
 
-        let creator = asked.client.clone().map(|client| (client, self.user_of(asked.token)));
+        let creator = asked
+            .client
+            .clone()
+            .map(|client| (client, self.user_of(asked.token)));
         self.create_missing_topics(asked.now, creator, &missing);
 
         let missing = missing.iter().map(|name| TopicName::from(name.as_str()));
-        missing.filter(|name| self.creating.contains(name)).collect()
+        missing
+            .filter(|name| self.creating.contains(name))
+            .collect()
     }
 
     /// Begins to create the topic of the coordinators for this `KeyType`, and returns it. `None` if it exists.
-    pub(super) fn create_coordinators_topic(&mut self, now: Instant, key_type: i8) -> Option<TopicName> {
+    pub(super) fn create_coordinators_topic(
+        &mut self,
+        now: Instant,
+        key_type: i8,
+    ) -> Option<TopicName> {
         let name = TopicName::from(self.coordinators.topic_of(key_type)?.name);
         if self.image.topic_id(&name).is_some() {
             return None;
@@ -212,11 +260,17 @@ impl Broker {
 
     /// Creates topics that a client's Metadata request named. The client finds them with its next Metadata request.
     fn create_missing_topics(&mut self, now: Instant, creator: Option<Creator>, names: &[String]) {
-        let (internal, others): (Vec<_>, Vec<_>) =
-            names.iter().partition(|name| InternalTopic::named(name).is_some());
-        internal.into_iter().for_each(|name| self.create_missing_topic(now, creator.clone(), name));
+        let (internal, others): (Vec<_>, Vec<_>) = names
+            .iter()
+            .partition(|name| InternalTopic::named(name).is_some());
+        internal
+            .into_iter()
+            .for_each(|name| self.create_missing_topic(now, creator.clone(), name));
         let count = (CREATED_PARTITIONS_MAX / self.config.num_partitions().max(1) as usize).max(1);
-        let topics = others.into_iter().map(|name| (name.as_str(), self.creation_of(name))).collect();
+        let topics = others
+            .into_iter()
+            .map(|name| (name.as_str(), self.creation_of(name)))
+            .collect();
         self.create_topics(now, creator, topics, count);
     }
 
@@ -225,7 +279,11 @@ impl Broker {
     }
 
     fn creation_of(&self, name: &str) -> Creation {
-        let defaults = Creation { partitions: -1, replication_factor: -1, configs: Vec::new() };
+        let defaults = Creation {
+            partitions: -1,
+            replication_factor: -1,
+            configs: Vec::new(),
+        };
         InternalTopic::named(name).map_or(defaults, |internal| internal.creation(&self.config))
     }
 
@@ -248,19 +306,35 @@ impl Broker {
         topics: Vec<(&str, Creation)>,
         count: usize,
     ) {
-        let new = topics.into_iter().filter(|(name, _)| self.creating.insert(TopicName::from(*name)));
+        let new = topics
+            .into_iter()
+            .filter(|(name, _)| self.creating.insert(TopicName::from(*name)));
         let topics: Vec<_> = new.take(count).map(creatable).collect();
         if topics.is_empty() {
             return;
         }
-        let names = topics.iter().map(|topic| TopicName::from(topic.name.as_str())).collect();
+        let names = topics
+            .iter()
+            .map(|topic| TopicName::from(topic.name.as_str()))
+            .collect();
         let (client, user) = creator.unzip();
-        let origin = Origin::Creating { topics: names, user: user.unwrap_or(ANONYMOUS.into()) };
+        let origin = Origin::Creating {
+            topics: names,
+            user: user.unwrap_or(ANONYMOUS.into()),
+        };
         let (token, version) = (self.token(origin), newest_version(ApiKey::CreateTopics));
         let request = CreateTopicsRequest::default()
             .with_topics(topics)
             .with_timeout_ms(self.config.request_timeout().as_millis() as i32);
-        self.serve_by_controller(Asked { now, token, version, client }, AnyRequest::Frozen(request.into()));
+        self.serve_by_controller(
+            Asked {
+                now,
+                token,
+                version,
+                client,
+            },
+            AnyRequest::Frozen(request.into()),
+        );
     }
 
     pub(super) fn serve_find_coordinator(
@@ -325,14 +399,23 @@ impl Broker {
         };
         let Some((_, topic)) = self.image.topic_named(&TopicName::from(internal.name)) else {
             self.create_missing_topic(now, None, internal.name);
-            return Err((ErrorCode::CoordinatorNotAvailable, "The coordinators' topic is being created."));
+            return Err((
+                ErrorCode::CoordinatorNotAvailable,
+                "The coordinators' topic is being created.",
+            ));
         };
         let partition = partition_for(key, topic.partitions.len());
-        let leader = topic.partitions.get(&partition).and_then(|state| state.leader);
+        let leader = topic
+            .partitions
+            .get(&partition)
+            .and_then(|state| state.leader);
         let broker = leader.and_then(|id| self.image.broker(id).map(|broker| (id, broker)));
         match broker {
             Some((id, broker)) => Ok((id, broker.host.clone(), broker.port)),
-            None => Err((ErrorCode::CoordinatorNotAvailable, "The coordinator's partition has no leader.")),
+            None => Err((
+                ErrorCode::CoordinatorNotAvailable,
+                "The coordinator's partition has no leader.",
+            )),
         }
     }
 }

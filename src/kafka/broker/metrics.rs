@@ -116,8 +116,13 @@ impl Metrics {
 
     /// Counts the end of a request. A Produce with `acks=0`, which has no response, counts as well.
     pub(super) fn answered(&mut self, now: Instant, token: ReplyToken) {
-        let Some((key, since)) = self.waiting.remove(&token) else { return };
-        let stats = self.requests.entry(ApiKey::try_from(key).map_or("Other", name)).or_default();
+        let Some((key, since)) = self.waiting.remove(&token) else {
+            return;
+        };
+        let stats = self
+            .requests
+            .entry(ApiKey::try_from(key).map_or("Other", name))
+            .or_default();
         let ms = now.since(since).as_millis() as u64;
         stats.count += 1;
         stats.total_time_ms += ms;
@@ -126,7 +131,9 @@ impl Metrics {
 
     /// Counts the batches sent to a client or a follower.
     pub(super) fn served(&mut self, response: &Response, to_client: bool) {
-        let Response::Fetch(fetch) = response else { return };
+        let Response::Fetch(fetch) = response else {
+            return;
+        };
         match to_client {
             true => self.meters.bytes_out_per_sec += batch_bytes(fetch),
             false => self.meters.replication_bytes_out_per_sec += batch_bytes(fetch),
@@ -142,7 +149,13 @@ impl Metrics {
 
     /// Counts the elections that this broker decided as the controller.
     pub(super) fn decided(&mut self, event: &ClusterEvent) {
-        if let ClusterEvent::PartitionChanged { elected: true, leader: Some(_), unclean, .. } = event {
+        if let ClusterEvent::PartitionChanged {
+            elected: true,
+            leader: Some(_),
+            unclean,
+            ..
+        } = event
+        {
             self.meters.leader_election_rate_and_time_ms += 1;
             self.meters.unclean_leader_elections_per_sec += u64::from(*unclean);
         }
@@ -152,7 +165,10 @@ impl Metrics {
 /// The bytes of the batches in a response.
 pub(super) fn batch_bytes(fetch: &FetchResponse) -> u64 {
     let partitions = fetch.responses.iter().flat_map(|topic| &topic.partitions);
-    partitions.filter_map(|partition| partition.records.as_ref()).map(|records| records.len() as u64).sum()
+    partitions
+        .filter_map(|partition| partition.records.as_ref())
+        .map(|records| records.len() as u64)
+        .sum()
 }
 
 fn name(key: ApiKey) -> &'static str {
@@ -178,7 +194,12 @@ fn name(key: ApiKey) -> &'static str {
 impl Broker {
     /// This broker's metrics. Visits every partition, so don't call it in every turn.
     pub fn metrics(&self) -> MetricsReport {
-        let Counts { messages_in, bytes_in, isr_shrinks, isr_expands } = self.fx.counts;
+        let Counts {
+            messages_in,
+            bytes_in,
+            isr_shrinks,
+            isr_expands,
+        } = self.fx.counts;
         let meters = Meters {
             messages_in_per_sec: messages_in,
             bytes_in_per_sec: bytes_in,
@@ -186,7 +207,11 @@ impl Broker {
             isr_expands_per_sec: isr_expands,
             ..self.metrics.meters
         };
-        MetricsReport { meters, gauges: self.gauges(), requests: self.metrics.requests.clone() }
+        MetricsReport {
+            meters,
+            gauges: self.gauges(),
+            requests: self.metrics.requests.clone(),
+        }
     }
 
     fn gauges(&self) -> Gauges {
@@ -196,8 +221,10 @@ impl Broker {
         for (_, _, _, state) in self.image.partitions() {
             gauges.partition_count += usize::from(state.replicas.contains(&node));
             if state.leader == Some(node) {
-                let out =
-                    state.replicas.iter().filter(|id| !state.isr.contains(id) && !state.adding.contains(id));
+                let out = state
+                    .replicas
+                    .iter()
+                    .filter(|id| !state.isr.contains(id) && !state.adding.contains(id));
                 gauges.leader_count += 1;
                 gauges.under_replicated_partitions += usize::from(out.count() > 0);
                 gauges.reassigning_partitions += usize::from(state.is_reassigning());
@@ -212,9 +239,16 @@ impl Broker {
         gauges.under_min_isr_partition_count = self.replicas.under_min_isr();
         if controls {
             gauges.active_controller_count = 1;
-            gauges.active_broker_count =
-                self.image.brokers().filter(|(_, broker)| broker.is_active()).count();
-            gauges.fenced_broker_count = self.image.brokers().filter(|(_, broker)| broker.fenced).count();
+            gauges.active_broker_count = self
+                .image
+                .brokers()
+                .filter(|(_, broker)| broker.is_active())
+                .count();
+            gauges.fenced_broker_count = self
+                .image
+                .brokers()
+                .filter(|(_, broker)| broker.fenced)
+                .count();
         }
         gauges
     }

@@ -18,8 +18,16 @@ impl Broker {
     pub(super) fn notice_pause(&mut self, now: Instant) {
         // A part that wants another turn at once names a time in the past.
         let last_turn = std::mem::replace(&mut self.turn_at, now);
-        let mut late = self.wake_at.take().map_or(Duration::ZERO, |at| now.since(at.max(last_turn)));
-        if late < self.config.quorum_fetch_timeout().min(self.config.broker_session_timeout() / 2) {
+        let mut late = self
+            .wake_at
+            .take()
+            .map_or(Duration::ZERO, |at| now.since(at.max(last_turn)));
+        if late
+            < self
+                .config
+                .quorum_fetch_timeout()
+                .min(self.config.broker_session_timeout() / 2)
+        {
             if self.is_asleep {
                 self.renew_peers(now);
             }
@@ -30,13 +38,22 @@ impl Broker {
             late = now.since(last_turn);
             self.wake(last_turn);
         }
-        self.fx.event(ClusterEvent::Paused { for_ms: late.as_millis() as u64 });
-        self.quorum.time_jumped(&mut Turn { now, fx: &mut self.fx }, late);
+        self.fx.event(ClusterEvent::Paused {
+            for_ms: late.as_millis() as u64,
+        });
+        self.quorum.time_jumped(
+            &mut Turn {
+                now,
+                fx: &mut self.fx,
+            },
+            late,
+        );
         self.control.controller.time_jumped(late);
         self.coordinators.time_jumped(late);
         self.logins.time_jumped(late);
         self.replicas.suspend();
-        self.coordinators.set_suspended(self.replicas.is_suspended());
+        self.coordinators
+            .set_suspended(self.replicas.is_suspended());
     }
 
     /// Ends the suspension once the replayed metadata is current. The broker then serves the partitions that it still
@@ -44,7 +61,10 @@ impl Broker {
     pub(super) fn end_recheck(&mut self, now: Instant) {
         if self.replicas.is_suspended() && !self.quorum.is_doubtful(self.replayed) {
             self.quorum.end_doubt();
-            self.replicas.resume(&mut Turn { now, fx: &mut self.fx });
+            self.replicas.resume(&mut Turn {
+                now,
+                fx: &mut self.fx,
+            });
             self.coordinators.set_suspended(false);
         }
     }

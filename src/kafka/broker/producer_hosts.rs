@@ -17,8 +17,14 @@ pub fn producer_host<'a>(broker: &'a Broker, transactional_id: &str) -> Option<&
 /// Aborts the open transactions of these tabs and workers, which must be all that have ended for good.
 pub fn set_ended_hosts(broker: &mut Broker, now: Instant, hosts: Vec<String>) {
     broker.wake(now);
-    let turn = &mut Turn { now, fx: &mut broker.fx };
-    broker.coordinators.transactions.set_ended_hosts(turn, hosts.into_iter().collect());
+    let turn = &mut Turn {
+        now,
+        fx: &mut broker.fx,
+    };
+    broker
+        .coordinators
+        .transactions
+        .set_ended_hosts(turn, hosts.into_iter().collect());
     broker.settle(now);
 }
 
@@ -28,6 +34,7 @@ impl Broker {
     pub(super) fn bound_host(&self, token: ReplyToken) -> Option<String> {
         let conn = self.conn_of(token)?;
         let host = self.connections.host(conn);
-        (self.connections.is_own_client(conn) && host.starts_with(TAB_PREFIX)).then(|| host.to_owned())
+        (self.connections.is_own_client(conn) && host.starts_with(TAB_PREFIX))
+            .then(|| host.to_owned())
     }
 }

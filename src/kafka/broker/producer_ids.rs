@@ -30,7 +30,8 @@ impl ProducerIds {
         match self.block.next() {
             Some(id) => turn.fx.reply(token, granted(id)),
             None => {
-                self.waiting.push_back((token, turn.now + config.request_timeout()));
+                self.waiting
+                    .push_back((token, turn.now + config.request_timeout()));
                 self.retry_at.get_or_insert(turn.now);
             }
         }
@@ -54,11 +55,18 @@ impl ProducerIds {
         controller: Option<BrokerId>,
         epoch: Option<BrokerEpoch>,
     ) {
-        while let Some((token, _)) = self.waiting.pop_front_if(|(_, deadline)| *deadline <= turn.now) {
+        while let Some((token, _)) = self
+            .waiting
+            .pop_front_if(|(_, deadline)| *deadline <= turn.now)
+        {
             // Every client tries again after this error. Kafka sends it, too, while it waits for a block.
-            turn.fx.reply(token, refusal(ErrorCode::CoordinatorLoadInProgress));
+            turn.fx
+                .reply(token, refusal(ErrorCode::CoordinatorLoadInProgress));
         }
-        if !self.is_needed() || self.in_flight.is_some() || self.retry_at.is_none_or(|at| at > turn.now) {
+        if !self.is_needed()
+            || self.in_flight.is_some()
+            || self.retry_at.is_none_or(|at| at > turn.now)
+        {
             return;
         }
         let (Some(controller), Some(epoch)) = (controller, epoch) else {
@@ -71,9 +79,16 @@ impl ProducerIds {
             .with_broker_epoch(epoch.0);
         // Shorter than the clients' timeout, so that a lost request can be repeated. A block that is never used does no
         // harm.
-        let timeout = config.request_timeout().min(config.broker_session_timeout());
-        self.in_flight =
-            Some(turn.fx.request(Asker::ProducerIds, controller, Lane::Control, body.into(), timeout));
+        let timeout = config
+            .request_timeout()
+            .min(config.broker_session_timeout());
+        self.in_flight = Some(turn.fx.request(
+            Asker::ProducerIds,
+            controller,
+            Lane::Control,
+            body.into(),
+            timeout,
+        ));
     }
 
     fn is_needed(&self) -> bool {
@@ -82,7 +97,9 @@ impl ProducerIds {
 
     /// The time at which `tick` must be called next.
     pub fn next_deadline(&self) -> Option<Instant> {
-        let retry = self.retry_at.filter(|_| self.in_flight.is_none() && self.is_needed());
+        let retry = self
+            .retry_at
+            .filter(|_| self.in_flight.is_none() && self.is_needed());
         earliest(retry, self.waiting.front().map(|(_, deadline)| *deadline))
     }
 
@@ -97,7 +114,9 @@ impl ProducerIds {
                 let start = response.producer_id_start.0;
                 self.block = start..start + i64::from(response.producer_id_len);
                 while !self.block.is_empty() {
-                    let Some((token, _)) = self.waiting.pop_front() else { break };
+                    let Some((token, _)) = self.waiting.pop_front() else {
+                        break;
+                    };
                     if let Some(id) = self.block.next() {
                         turn.fx.reply(token, granted(id));
                     }
@@ -110,7 +129,9 @@ impl ProducerIds {
 }
 
 fn granted(id: i64) -> InitProducerIdResponse {
-    InitProducerIdResponse::default().with_producer_id(messages::ProducerId(id)).with_producer_epoch(0)
+    InitProducerIdResponse::default()
+        .with_producer_id(messages::ProducerId(id))
+        .with_producer_epoch(0)
 }
 
 fn refusal(error: ErrorCode) -> InitProducerIdResponse {

@@ -37,7 +37,12 @@ struct Held {
 impl Propagation {
     /// Holds a reply until the brokers have replayed the log up to `end`, or until the deadline.
     pub fn hold(&mut self, deadline: Instant, end: Offset, token: ReplyToken, reply: Reply) {
-        self.held.push(Held { end, deadline, token, reply });
+        self.held.push(Held {
+            end,
+            deadline,
+            token,
+            reply,
+        });
     }
 
     pub fn next_deadline(&self) -> Option<Instant> {
@@ -61,13 +66,19 @@ pub(super) fn waits_for_propagation(request: &ControllerRequest) -> bool {
 pub(super) fn is_propagated_record(record: &MetadataRecord) -> bool {
     matches!(
         record,
-        MetadataRecord::Partition { .. } | MetadataRecord::RemoveTopic { .. } | MetadataRecord::Config { .. }
+        MetadataRecord::Partition { .. }
+            | MetadataRecord::RemoveTopic { .. }
+            | MetadataRecord::Config { .. }
     )
 }
 
 impl Broker {
     /// A token whose reply goes to `outer` when the brokers have replayed these records, which are appended next.
-    pub(super) fn after_propagation(&mut self, outer: ReplyToken, records: &[MetadataRecord]) -> ReplyToken {
+    pub(super) fn after_propagation(
+        &mut self,
+        outer: ReplyToken,
+        records: &[MetadataRecord],
+    ) -> ReplyToken {
         let log_end = Offset(self.quorum.log_end_offset().0 + records.len() as i64);
         let propagation = &mut self.control.propagation;
         if records.iter().any(is_propagated_record) {
@@ -79,13 +90,19 @@ impl Broker {
         if self.has_lost_a_broker() {
             return outer;
         }
-        self.token(Origin::Propagating { outer, end, wait: WAIT_MAX })
+        self.token(Origin::Propagating {
+            outer,
+            end,
+            wait: WAIT_MAX,
+        })
     }
 
     /// True if an active broker has no connection, so that waiting for it would be in vain.
     fn has_lost_a_broker(&self) -> bool {
         let is_lost = |id| id != self.config.node_id && !self.connections.has_peer(id);
-        self.image.brokers().any(|(id, broker)| broker.is_active() && is_lost(id))
+        self.image
+            .brokers()
+            .any(|(id, broker)| broker.is_active() && is_lost(id))
     }
 
     /// Passes on the replies whose wait is over. True if there were any.
@@ -99,13 +116,20 @@ impl Broker {
             true => self.replayed,
             false => replayed.get(&id).copied().unwrap_or(Offset::ZERO),
         };
-        let active = self.image.brokers().filter(|(_, broker)| broker.is_active());
+        let active = self
+            .image
+            .brokers()
+            .filter(|(_, broker)| broker.is_active());
         let slowest = active.map(|(id, _)| offset_of(id)).min();
 
         let count = held.len();
-        let is_due =
-            |held: &mut Held| held.deadline <= now || slowest.is_none_or(|offset| offset >= held.end);
-        self.fx.replies.extend(held.extract_if(.., is_due).map(|held| (held.token, held.reply)));
+        let is_due = |held: &mut Held| {
+            held.deadline <= now || slowest.is_none_or(|offset| offset >= held.end)
+        };
+        self.fx.replies.extend(
+            held.extract_if(.., is_due)
+                .map(|held| (held.token, held.reply)),
+        );
         held.len() < count
     }
 }

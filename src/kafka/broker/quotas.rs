@@ -64,10 +64,18 @@ struct Rate {
 impl Rate {
     fn record(&mut self, now: Instant, amount: f64) {
         let age = |begun: &Instant| now.0.saturating_sub(begun.0);
-        while self.windows.front().is_some_and(|(begun, _)| age(begun) >= WINDOW_MS * WINDOWS) {
+        while self
+            .windows
+            .front()
+            .is_some_and(|(begun, _)| age(begun) >= WINDOW_MS * WINDOWS)
+        {
             self.windows.pop_front();
         }
-        match self.windows.back_mut().filter(|(begun, _)| age(begun) < WINDOW_MS) {
+        match self
+            .windows
+            .back_mut()
+            .filter(|(begun, _)| age(begun) < WINDOW_MS)
+        {
             Some((_, sum)) => *sum += amount,
             None => self.windows.push_back((now, amount)),
         }
@@ -76,7 +84,10 @@ impl Rate {
     /// The time until the rate has fallen to `limit` per second, if nothing is added.
     fn excess(&self, now: Instant, limit: f64) -> Duration {
         let amount: f64 = self.windows.iter().map(|(_, sum)| sum).sum();
-        let elapsed = self.windows.front().map_or(0, |(begun, _)| now.0.saturating_sub(begun.0));
+        let elapsed = self
+            .windows
+            .front()
+            .map_or(0, |(begun, _)| now.0.saturating_sub(begun.0));
         // Windows from before the client's first request count as empty ones.
         let missing = (WINDOWS - 1).saturating_sub(elapsed / WINDOW_MS);
         let span = (elapsed + missing * WINDOW_MS) as f64;
@@ -88,7 +99,9 @@ impl Rate {
 /// Maximum bytes of one fetch response: a larger one would be throttled even if the client had fetched nothing before.
 pub fn fetch_bytes_max(image: &MetadataImage, user: &str, client_id: &str) -> i32 {
     let quota = image.quota_of_user(user, client_id, FETCHED);
-    quota.map_or(i32::MAX, |(_, limit)| (limit * ((WINDOWS - 1) * WINDOW_MS / 1000) as f64) as i32)
+    quota.map_or(i32::MAX, |(_, limit)| {
+        (limit * ((WINDOWS - 1) * WINDOW_MS / 1000) as f64) as i32
+    })
 }
 
 /// True if any client has a quota for `request_percentage`.
@@ -111,7 +124,10 @@ impl Quotas {
         let percent = took.as_secs_f64() * 100.0 / clients.len().max(1) as f64;
         for (user, client_id) in &clients {
             if let Some((entity, _)) = image.quota_of_user(user, client_id, WORKED) {
-                self.rates.entry((WORKED, entity)).or_default().record(now, percent);
+                self.rates
+                    .entry((WORKED, entity))
+                    .or_default()
+                    .record(now, percent);
             }
         }
     }
@@ -136,8 +152,10 @@ impl Quotas {
         }
         // Under a default quota each client id has a rate. Those of clients that have gone would stay.
         if self.rates.len() > self.rates_kept.max(RATES_MIN) * 2 {
-            let is_recent = |(begun, _): &(Instant, f64)| now.0.saturating_sub(begun.0) < WINDOW_MS * WINDOWS;
-            self.rates.retain(|_, rate| rate.windows.back().is_some_and(is_recent));
+            let is_recent =
+                |(begun, _): &(Instant, f64)| now.0.saturating_sub(begun.0) < WINDOW_MS * WINDOWS;
+            self.rates
+                .retain(|_, rate| rate.windows.back().is_some_and(is_recent));
             self.rates_kept = self.rates.len();
         }
         let carried = match reply {
@@ -156,10 +174,14 @@ impl Quotas {
             rate.record(now, *bytes);
             time = time.max(rate.excess(now, *limit));
         }
-        let Reply::Response(response) = reply else { return time };
+        let Reply::Response(response) = reply else {
+            return time;
+        };
         if let Some((entity, limit)) = image.quota_of_user(asked.user, asked.client_id, WORKED) {
-            let excess =
-                self.rates.get(&(WORKED, entity)).map_or(Duration::ZERO, |rate| rate.excess(now, limit));
+            let excess = self
+                .rates
+                .get(&(WORKED, entity))
+                .map_or(Duration::ZERO, |rate| rate.excess(now, limit));
             time = time.max(excess.min(WORKED_THROTTLE_MAX));
         }
         if time == Duration::ZERO {
@@ -192,13 +214,20 @@ fn describe(
             return refused("Invalid empty entity type.".to_owned());
         }
         if wanted.iter().any(|(other, ..)| *other == kind) {
-            return refused(format!("Entity type {kind} cannot appear more than once in the filter."));
+            return refused(format!(
+                "Entity type {kind} cannot appear more than once in the filter."
+            ));
         }
         if ![QuotaEntity::USER, QuotaEntity::CLIENT_ID, QuotaEntity::IP].contains(&kind) {
-            return Err((ErrorCode::UnsupportedVersion, format!("Unsupported entity type {kind}")));
+            return Err((
+                ErrorCode::UnsupportedVersion,
+                format!("Unsupported entity type {kind}"),
+            ));
         }
         match (component.match_type, name) {
-            (EXACT, Some(_)) | (DEFAULT | ANY, None) => wanted.push((kind, component.match_type, name)),
+            (EXACT, Some(_)) | (DEFAULT | ANY, None) => {
+                wanted.push((kind, component.match_type, name))
+            }
             (EXACT, None) => {
                 return refused(
                     "Request specified MATCH_TYPE_EXACT, but set match string to null.".to_owned(),
@@ -226,7 +255,12 @@ fn describe(
         };
         wanted.iter().all(has) && (!request.strict || entity.parts().len() == wanted.len())
     };
-    Ok(image.quotas().iter().filter(|(entity, _)| matches(entity)).map(described).collect())
+    Ok(image
+        .quotas()
+        .iter()
+        .filter(|(entity, _)| matches(entity))
+        .map(described)
+        .collect())
 }
 
 fn described((entity, quotas): (&QuotaEntity, &SortedMap<String, QuotaValue>)) -> EntryData {
@@ -236,17 +270,21 @@ fn described((entity, quotas): (&QuotaEntity, &SortedMap<String, QuotaValue>)) -
             .with_entity_name(name.clone().map(StrBytes::from_string))
     });
     let values = quotas.iter().map(|(key, value)| {
-        ValueData::default().with_key(StrBytes::from_string(key.clone())).with_value(value.get())
+        ValueData::default()
+            .with_key(StrBytes::from_string(key.clone()))
+            .with_value(value.get())
     });
-    EntryData::default().with_entity(entity.collect()).with_values(values.collect())
+    EntryData::default()
+        .with_entity(entity.collect())
+        .with_values(values.collect())
 }
 
 impl Serve<DescribeClientQuotasRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: DescribeClientQuotasRequest, asked: Asked) {
         let response = match describe(&self.image, &request) {
-            Ok(entries) => {
-                DescribeClientQuotasResponse::default().with_error_message(None).with_entries(Some(entries))
-            }
+            Ok(entries) => DescribeClientQuotasResponse::default()
+                .with_error_message(None)
+                .with_entries(Some(entries)),
             Err((error, message)) => request.refuse(asked.version, error, &message),
         };
         self.fx.reply(asked.token, response);
@@ -266,6 +304,9 @@ mod tests {
         }
         assert_eq!(rate.excess(Instant(9_000), 500.0), Duration::ZERO);
         rate.record(Instant(10_500), 2300.0);
-        assert_eq!(rate.excess(Instant(10_500), 500.0), Duration::from_millis(2100));
+        assert_eq!(
+            rate.excess(Instant(10_500), 500.0),
+            Duration::from_millis(2100)
+        );
     }
 }

@@ -12,17 +12,26 @@ const REPEATS_MAX: usize = 16;
 pub(super) fn check(request: &Request) -> Result<(), String> {
     let mut names = Names::default();
     match request {
-        Request::DescribeGroups(request) => request.groups.iter().for_each(|group| names.count(group, 0)),
-        Request::ConsumerGroupDescribe(request) => {
-            request.group_ids.iter().for_each(|group| names.count(group, 0))
-        }
-        Request::ShareGroupDescribe(request) => {
-            request.group_ids.iter().for_each(|group| names.count(group, 0))
-        }
-        Request::DeleteGroups(request) => request.groups_names.iter().for_each(|group| names.count(group, 0)),
-        Request::DescribeTransactions(request) => {
-            request.transactional_ids.iter().for_each(|id| names.count(id, 0))
-        }
+        Request::DescribeGroups(request) => request
+            .groups
+            .iter()
+            .for_each(|group| names.count(group, 0)),
+        Request::ConsumerGroupDescribe(request) => request
+            .group_ids
+            .iter()
+            .for_each(|group| names.count(group, 0)),
+        Request::ShareGroupDescribe(request) => request
+            .group_ids
+            .iter()
+            .for_each(|group| names.count(group, 0)),
+        Request::DeleteGroups(request) => request
+            .groups_names
+            .iter()
+            .for_each(|group| names.count(group, 0)),
+        Request::DescribeTransactions(request) => request
+            .transactional_ids
+            .iter()
+            .for_each(|id| names.count(id, 0)),
         Request::DescribeConfigs(request) => {
             for resource in &request.resources {
                 // "1", "01" and "+1" are the same broker.
@@ -38,15 +47,17 @@ pub(super) fn check(request: &Request) -> Result<(), String> {
             }
         }
         Request::DescribeProducers(request) => {
-            request
-                .topics
-                .iter()
-                .for_each(|topic| names.partitions(0, topic.name.as_bytes(), &topic.partition_indexes));
+            request.topics.iter().for_each(|topic| {
+                names.partitions(0, topic.name.as_bytes(), &topic.partition_indexes)
+            });
         }
         Request::OffsetDelete(request) => {
             for topic in &request.topics {
-                let indexes: Vec<i32> =
-                    topic.partitions.iter().map(|partition| partition.partition_index).collect();
+                let indexes: Vec<i32> = topic
+                    .partitions
+                    .iter()
+                    .map(|partition| partition.partition_index)
+                    .collect();
                 names.partitions(0, topic.name.as_bytes(), &indexes);
             }
         }
@@ -57,8 +68,11 @@ pub(super) fn check(request: &Request) -> Result<(), String> {
             for group in &request.groups {
                 let owner = names.group(&group.group_id, group.topics.is_none());
                 for topic in group.topics.iter().flatten() {
-                    let name =
-                        if topic.name.is_empty() { topic.topic_id.as_bytes() } else { topic.name.as_bytes() };
+                    let name = if topic.name.is_empty() {
+                        topic.topic_id.as_bytes()
+                    } else {
+                        topic.name.as_bytes()
+                    };
                     names.partitions(owner, name, &topic.partition_indexes);
                 }
             }
@@ -74,9 +88,9 @@ pub(super) fn check(request: &Request) -> Result<(), String> {
         _ => {}
     }
     match names.counts.values().max() {
-        Some(count) if *count > REPEATS_MAX => {
-            Err(format!("A request may name the same thing at most {REPEATS_MAX} times, not {count}."))
-        }
+        Some(count) if *count > REPEATS_MAX => Err(format!(
+            "A request may name the same thing at most {REPEATS_MAX} times, not {count}."
+        )),
         _ => Ok(()),
     }
 }
@@ -110,6 +124,8 @@ impl<'a> Names<'a> {
 
     fn partitions(&mut self, owner: usize, topic: &'a [u8], indexes: &[i32]) {
         let topic = self.number(owner, topic);
-        indexes.iter().for_each(|index| *self.counts.entry((topic, *index)).or_default() += 1);
+        indexes
+            .iter()
+            .for_each(|index| *self.counts.entry((topic, *index)).or_default() += 1);
     }
 }

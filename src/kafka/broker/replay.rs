@@ -23,7 +23,10 @@ impl Broker {
     /// Replays the newly committed records, and acts on the changes.
     pub(super) fn replay_committed(&mut self, now: Instant) {
         let mut any = false;
-        while let Some(committed) = self.quorum.next_committed(&mut Turn { now, fx: &mut self.fx }) {
+        while let Some(committed) = self.quorum.next_committed(&mut Turn {
+            now,
+            fx: &mut self.fx,
+        }) {
             any = true;
             match committed {
                 Committed::Snapshot(snapshot) => self.load(&snapshot),
@@ -31,8 +34,18 @@ impl Broker {
             }
         }
         if self.quorum.wants_snapshot(now) {
-            let values = self.image.log_records().map(|record| record.encode()).collect();
-            self.quorum.write_snapshot(&mut Turn { now, fx: &mut self.fx }, values);
+            let values = self
+                .image
+                .log_records()
+                .map(|record| record.encode())
+                .collect();
+            self.quorum.write_snapshot(
+                &mut Turn {
+                    now,
+                    fx: &mut self.fx,
+                },
+                values,
+            );
         }
         if std::mem::take(&mut self.unapplied.configs) {
             self.follow_configs();
@@ -40,7 +53,10 @@ impl Broker {
         self.release_committed();
         // Until this broker has replayed its own registration, its image is out of date, and the broker could lead in
         // an epoch that has ended. Therefore all changes up to the registration are applied at once.
-        let registered = self.lifecycle.broker_epoch().is_some_and(|epoch| self.replayed > Offset(epoch.0));
+        let registered = self
+            .lifecycle
+            .broker_epoch()
+            .is_some_and(|epoch| self.replayed > Offset(epoch.0));
         if registered && (any || !self.caught_up) {
             let changes = std::mem::take(&mut self.unapplied);
             self.act_on(now, changes);
@@ -50,13 +66,17 @@ impl Broker {
     /// Applies the dynamic configs of brokers and groups. Topics inherit from those of brokers, so each partition's
     /// configuration is resolved again.
     fn follow_configs(&mut self) {
-        let own = self.image.configs(&Resource::Broker(Some(self.config.node_id)));
+        let own = self
+            .image
+            .configs(&Resource::Broker(Some(self.config.node_id)));
         let shared = self.image.configs(&Resource::Broker(None));
         if !self.config.has_dynamic(&own, &shared) {
             self.config.set_dynamic(own, shared);
             self.control.controller.set_config(&self.config);
             self.replicas.set_config(&self.config);
-            self.unapplied.partitions.extend(self.image.partitions().map(|(id, _, index, _)| (id, index)));
+            self.unapplied
+                .partitions
+                .extend(self.image.partitions().map(|(id, _, index, _)| (id, index)));
         }
         let group = |resource: &Resource| match resource {
             Resource::Group(name) => {
@@ -87,12 +107,18 @@ impl Broker {
             // This broker checked every batch when it appended it, so decoding cannot fail.
             let records = match decode_records(&bytes.slice(range)) {
                 Ok(records) => records,
-                Err(error) => panic!("the metadata log can't be read at {}: {error}", header.base_offset),
+                Err(error) => panic!(
+                    "the metadata log can't be read at {}: {error}",
+                    header.base_offset
+                ),
             };
             for record in records {
                 let value = record.value.unwrap_or_default();
                 let Ok(decoded) = LogRecord::decode(&value) else {
-                    panic!("the metadata record at {} has an unknown schema", record.offset);
+                    panic!(
+                        "the metadata record at {} has an unknown schema",
+                        record.offset
+                    );
                 };
                 decoded.replay(&mut self.image, &mut self.unapplied);
                 let must_report = match &decoded {
@@ -114,17 +140,35 @@ impl Broker {
         if changes.brokers {
             // Other live brokers may raise a high watermark. A leader that loses its replica now acknowledges nothing by that.
             let is_lost = |spec: &&PartitionSpec| {
-                !spec.replicas.contains(&self.config.node_id) && self.replicas.led(spec.log_id()).is_some()
+                !spec.replicas.contains(&self.config.node_id)
+                    && self.replicas.led(spec.log_id()).is_some()
             };
             let lost = changed.iter().filter(is_lost).cloned().collect();
-            self.replicas.apply(&mut Turn { now, fx: &mut self.fx }, lost, Vec::new(), None);
+            self.replicas.apply(
+                &mut Turn {
+                    now,
+                    fx: &mut self.fx,
+                },
+                lost,
+                Vec::new(),
+                None,
+            );
             let live = self.live_brokers();
-            self.replicas.set_live_brokers(&mut Turn { now, fx: &mut self.fx }, live);
+            self.replicas.set_live_brokers(
+                &mut Turn {
+                    now,
+                    fx: &mut self.fx,
+                },
+                live,
+            );
         }
         let mut removed = Vec::new();
         let mut gone = Vec::new();
         for (id, topic) in &changes.removed {
-            let logs = topic.partitions.keys().map(|index| LogId { topic_id: *id, partition: *index });
+            let logs = topic.partitions.keys().map(|index| LogId {
+                topic_id: *id,
+                partition: *index,
+            });
             removed.extend(logs);
             gone.push(topic.name.clone());
         }
@@ -133,7 +177,13 @@ impl Broker {
             .iter()
             .filter_map(|spec| {
                 let partitions = self.image.topic(spec.topic_id)?.partitions.len();
-                Some((spec.tp.topic.clone(), KnownTopic { id: spec.topic_id, partitions }))
+                Some((
+                    spec.tp.topic.clone(),
+                    KnownTopic {
+                        id: spec.topic_id,
+                        partitions,
+                    },
+                ))
             })
             .collect();
         if changed.iter().any(|spec| self.is_in_recovery(spec)) {
@@ -141,11 +191,24 @@ impl Broker {
             self.lifecycle.beat_soon(now);
         }
         let epoch = self.lifecycle.broker_epoch();
-        self.replicas.apply(&mut Turn { now, fx: &mut self.fx }, changed, removed, epoch);
+        self.replicas.apply(
+            &mut Turn {
+                now,
+                fx: &mut self.fx,
+            },
+            changed,
+            removed,
+            epoch,
+        );
         if !gone.is_empty() || !topics.is_empty() {
-            let turn = &mut Turn { now, fx: &mut self.fx };
+            let turn = &mut Turn {
+                now,
+                fx: &mut self.fx,
+            };
             let count = |topic: &InternalTopic| {
-                topics.get(&TopicName::from(topic.name)).map(|topic| topic.partitions)
+                topics
+                    .get(&TopicName::from(topic.name))
+                    .map(|topic| topic.partitions)
             };
             let (own, offsets) = (count(TRANSACTIONS_TOPIC), count(OFFSETS_TOPIC));
             self.coordinators.shares.set_partitions(count(SHARES_TOPIC));
@@ -154,11 +217,20 @@ impl Broker {
         }
         if !changes.removed.is_empty() {
             let removed: Vec<TopicId> = changes.removed.keys().copied().collect();
-            self.coordinators.shares.topics_deleted(&mut Turn { now, fx: &mut self.fx }, &removed);
+            self.coordinators.shares.topics_deleted(
+                &mut Turn {
+                    now,
+                    fx: &mut self.fx,
+                },
+                &removed,
+            );
         }
         if !std::mem::replace(&mut self.caught_up, true) {
             // By now every existing topic has claimed its logs. The remaining logs belong to deleted topics.
-            self.replicas.remove_strays(&mut Turn { now, fx: &mut self.fx });
+            self.replicas.remove_strays(&mut Turn {
+                now,
+                fx: &mut self.fx,
+            });
             self.lifecycle.caught_up(now);
         }
     }
@@ -166,7 +238,10 @@ impl Broker {
     /// True if the partition's election waits for the log of a replica here.
     fn is_in_recovery(&self, spec: &PartitionSpec) -> bool {
         spec.replicas.contains(&self.config.node_id)
-            && self.image.partition(spec.topic_id, spec.tp.partition).is_some_and(needs_recovery)
+            && self
+                .image
+                .partition(spec.topic_id, spec.tp.partition)
+                .is_some_and(needs_recovery)
     }
 
     fn live_brokers(&self) -> Vec<LiveBroker> {
@@ -190,19 +265,28 @@ impl Broker {
         let mut last: Option<(TopicId, TopicConfig)> = None;
         let mut specs = Vec::with_capacity(changes.partitions.len());
         for (topic_id, partition) in &changes.partitions {
-            let Some(topic) = self.image.topic(*topic_id) else { continue };
-            let Some(state) = topic.partitions.get(partition) else { continue };
+            let Some(topic) = self.image.topic(*topic_id) else {
+                continue;
+            };
+            let Some(state) = topic.partitions.get(partition) else {
+                continue;
+            };
             let config = match last.take().filter(|(id, _)| id == topic_id) {
                 Some((_, config)) => config,
                 None => {
                     let overrides = self.image.configs(&Resource::Topic(topic.name.clone()));
                     let known = resolved.entry(overrides.clone().into_iter().collect());
-                    known.or_insert_with(|| TopicConfig::resolve(&self.config, &overrides)).clone()
+                    known
+                        .or_insert_with(|| TopicConfig::resolve(&self.config, &overrides))
+                        .clone()
                 }
             };
             last = Some((*topic_id, config.clone()));
             specs.push(PartitionSpec {
-                tp: TopicPartition { topic: topic.name.clone(), partition: *partition },
+                tp: TopicPartition {
+                    topic: topic.name.clone(),
+                    partition: *partition,
+                },
                 topic_id: *topic_id,
                 leader: state.leader,
                 leader_epoch: state.leader_epoch,

@@ -62,9 +62,14 @@ impl Senders {
     ) {
         let mut batches = Vec::new();
         for topic in &request.topic_data {
-            let Some(topic_id) = id_of(image, topic.name.as_str(), TopicId(topic.topic_id)) else { continue };
+            let Some(topic_id) = id_of(image, topic.name.as_str(), TopicId(topic.topic_id)) else {
+                continue;
+            };
             for partition in &topic.partition_data {
-                let header = partition.records.as_deref().and_then(|bytes| BatchHeader::parse(bytes).ok());
+                let header = partition
+                    .records
+                    .as_deref()
+                    .and_then(|bytes| BatchHeader::parse(bytes).ok());
                 batches.extend(header.map(|it| Batch {
                     topic_id,
                     partition: partition.index,
@@ -72,23 +77,40 @@ impl Senders {
                 }));
             }
         }
-        self.waiting.insert(token, (client_id.chars().take(CLIENT_ID_CHARS_MAX).collect(), batches));
+        self.waiting.insert(
+            token,
+            (
+                client_id.chars().take(CLIENT_ID_CHARS_MAX).collect(),
+                batches,
+            ),
+        );
     }
 
     pub fn answered(&mut self, image: &MetadataImage, token: ReplyToken, reply: &Reply) {
-        let Some((client_id, batches)) = self.waiting.remove(&token) else { return };
+        let Some((client_id, batches)) = self.waiting.remove(&token) else {
+            return;
+        };
         match reply {
-            Reply::None => batches.iter().for_each(|batch| self.add(image, &client_id, batch, None)),
+            Reply::None => batches
+                .iter()
+                .for_each(|batch| self.add(image, &client_id, batch, None)),
             Reply::Response(Response::Produce(response)) => {
                 // The answers are mostly in the order of the request, so each search begins where the last has ended.
                 let mut at = 0;
                 for topic in &response.responses {
                     let topic_id = id_of(image, topic.name.as_str(), TopicId(topic.topic_id));
-                    for answer in topic.partition_responses.iter().filter(|answer| answer.error_code == 0) {
+                    for answer in topic
+                        .partition_responses
+                        .iter()
+                        .filter(|answer| answer.error_code == 0)
+                    {
                         let is_meant = |at: &usize| {
-                            Some(batches[*at].topic_id) == topic_id && batches[*at].partition == answer.index
+                            Some(batches[*at].topic_id) == topic_id
+                                && batches[*at].partition == answer.index
                         };
-                        let Some(found) = (at..batches.len()).chain(0..at).find(is_meant) else { continue };
+                        let Some(found) = (at..batches.len()).chain(0..at).find(is_meant) else {
+                            continue;
+                        };
                         at = found;
                         self.add(
                             image,
@@ -104,19 +126,28 @@ impl Senders {
     }
 
     fn add(&mut self, image: &MetadataImage, client_id: &str, batch: &Batch, first: Option<i64>) {
-        let &Batch { topic_id, partition, records } = batch;
-        let Some(topic) = image.topic(topic_id) else { return };
-        let mut sender =
-            match self.all.iter().rposition(|it| it.topic_id == topic_id && it.client_id == client_id) {
-                Some(at) => self.all.remove(at),
-                None => Sender {
-                    client_id: client_id.to_owned(),
-                    topic: topic.name.clone(),
-                    topic_id,
-                    records: 0,
-                    runs: VecDeque::new(),
-                },
-            };
+        let &Batch {
+            topic_id,
+            partition,
+            records,
+        } = batch;
+        let Some(topic) = image.topic(topic_id) else {
+            return;
+        };
+        let mut sender = match self
+            .all
+            .iter()
+            .rposition(|it| it.topic_id == topic_id && it.client_id == client_id)
+        {
+            Some(at) => self.all.remove(at),
+            None => Sender {
+                client_id: client_id.to_owned(),
+                topic: topic.name.clone(),
+                topic_id,
+                records: 0,
+                runs: VecDeque::new(),
+            },
+        };
         sender.add(partition, first, records);
         if self.all.len() == SENDERS_MAX {
             self.all.remove(0);
@@ -146,7 +177,11 @@ impl Sender {
 
 /// A request names a topic by its name or by its id.
 fn id_of(image: &MetadataImage, name: &str, id: TopicId) -> Option<TopicId> {
-    if name.is_empty() { Some(id) } else { image.topic_id(&TopicName::from(name)) }
+    if name.is_empty() {
+        Some(id)
+    } else {
+        image.topic_id(&TopicName::from(name))
+    }
 }
 
 impl Broker {
@@ -158,6 +193,7 @@ impl Broker {
     /// Those that have written to topics that still exist, since `watch_senders`.
     pub fn senders(&self) -> Vec<&Sender> {
         let all = self.senders.iter().flat_map(|senders| &senders.all);
-        all.filter(|sender| self.image.topic(sender.topic_id).is_some()).collect()
+        all.filter(|sender| self.image.topic(sender.topic_id).is_some())
+            .collect()
     }
 }

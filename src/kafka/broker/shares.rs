@@ -14,9 +14,16 @@ use super::{Asked, Broker};
 
 impl Broker {
     /// Calls the share groups, and then creates the topics that they lack.
-    pub(super) fn with_shares(&mut self, now: Instant, call: impl FnOnce(&mut Shares, &mut Context<'_>)) {
+    pub(super) fn with_shares(
+        &mut self,
+        now: Instant,
+        call: impl FnOnce(&mut Shares, &mut Context<'_>),
+    ) {
         let mut cx = Context {
-            turn: Turn { now, fx: &mut self.fx },
+            turn: Turn {
+                now,
+                fx: &mut self.fx,
+            },
             config: &self.config,
             image: &self.image,
             caught_up: self.caught_up,
@@ -26,16 +33,37 @@ impl Broker {
         };
         call(&mut self.shares, &mut cx);
         let replies = cx.turn.fx.replies.len();
-        for MissingTopic { name, creation, replies_before } in cx.missing_topics {
+        for MissingTopic {
+            name,
+            creation,
+            replies_before,
+        } in cx.missing_topics
+        {
             // On the active controller a creation answers fetches of the metadata. Replies keep the order of their causes.
-            let later = self.fx.replies.split_off(self.fx.replies.len() - (replies - replies_before));
+            let later = self
+                .fx
+                .replies
+                .split_off(self.fx.replies.len() - (replies - replies_before));
             self.create_topic(now, None, &name, creation);
             self.fx.replies.extend(later);
         }
     }
 
-    fn asked_of_shares(&self, Asked { token, version, client, .. }: Asked) -> tabmq_share::Asked {
-        tabmq_share::Asked { token, version, client, conn: self.conn_of(token).and_then(client_conn) }
+    fn asked_of_shares(
+        &self,
+        Asked {
+            token,
+            version,
+            client,
+            ..
+        }: Asked,
+    ) -> tabmq_share::Asked {
+        tabmq_share::Asked {
+            token,
+            version,
+            client,
+            conn: self.conn_of(token).and_then(client_conn),
+        }
     }
 }
 
@@ -43,7 +71,9 @@ impl Serve<ShareFetchRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: ShareFetchRequest, asked: Asked) {
         let skipped = self.faults.failed_partitions(asked.token);
         let (now, asked) = (asked.now, self.asked_of_shares(asked));
-        self.with_shares(now, |shares, cx| shares.fetch_without(cx, asked, request, skipped));
+        self.with_shares(now, |shares, cx| {
+            shares.fetch_without(cx, asked, request, skipped)
+        });
     }
 }
 

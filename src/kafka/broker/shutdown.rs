@@ -27,14 +27,21 @@ impl Broker {
         if !self.lifecycle.has_stopped() || std::mem::replace(&mut self.stopped, true) {
             return;
         }
-        let turn = &mut Turn { now, fx: &mut self.fx };
+        let turn = &mut Turn {
+            now,
+            fx: &mut self.fx,
+        };
         self.replicas.shut_down(turn);
         if !self.lifecycle.is_halted() {
             self.quorum.resign(turn);
         }
         // Submitted last, because it confirms that everything before it is in storage.
         let value = self.lifecycle.clean_shutdown().unwrap_or_default();
-        let op = IoOp::WriteMeta { key: CLEAN_SHUTDOWN_KEY.to_owned(), value, flush: true };
+        let op = IoOp::WriteMeta {
+            key: CLEAN_SHUTDOWN_KEY.to_owned(),
+            value,
+            flush: true,
+        };
         turn.fx.submit(StorageUser::Lifecycle, op);
     }
 }

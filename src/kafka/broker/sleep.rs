@@ -26,7 +26,10 @@ impl Broker {
             && self.quorum.is_steady()
             && (self.is_asleep || !self.connections.awaits_poll_since(now - POLL_AGE_MAX))
             && !self.replicas.is_suspended()
-            && self.image.brokers().all(|(id, broker)| broker.is_active() && is_here(id))
+            && self
+                .image
+                .brokers()
+                .all(|(id, broker)| broker.is_active() && is_here(id))
     }
 
     /// True between the two calls of `set_asleep`, unless the broker has woken by itself.

@@ -51,24 +51,30 @@ pub fn list_logs(broker: &Broker, now: Instant) -> LogList {
         .partitions()
         .filter(|(_, topic, ..)| InternalTopic::named(topic.name.as_str()).is_none());
     let partitions = of_clients.map(|(topic_id, topic, partition, state)| {
-        let led = broker.replicas.led_log(LogId { topic_id, partition });
+        let led = broker.replicas.led_log(LogId {
+            topic_id,
+            partition,
+        });
         ListedPartition {
             topic: topic.name.clone(),
             topic_id: topic_id.0.to_string(),
             index: partition.0,
             replicas: state.replicas.iter().map(|id| id.0).collect(),
             epoch: state.leader_epoch.0,
-            log: led.filter(|log| log.epoch == state.leader_epoch).map(|log| ListedLog {
-                start: log.start.0,
-                high_watermark: log.high_watermark.0,
-                end: log.end.0,
-                retention_ms: log.retention.map(|retention| retention.as_millis() as f64),
-            }),
+            log: led
+                .filter(|log| log.epoch == state.leader_epoch)
+                .map(|log| ListedLog {
+                    start: log.start.0,
+                    high_watermark: log.high_watermark.0,
+                    end: log.end.0,
+                    retention_ms: log.retention.map(|retention| retention.as_millis() as f64),
+                }),
         }
     });
 
     LogList {
-        replayed: (broker.caught_up && !broker.replicas.is_suspended()).then_some(broker.replayed.0),
+        replayed: (broker.caught_up && !broker.replicas.is_suspended())
+            .then_some(broker.replayed.0),
         date: broker.skew().date(now).as_timestamp(),
         retention_check_ms: broker.config.log_retention_check_interval().as_millis() as u64,
         partitions: partitions.collect(),
@@ -78,7 +84,13 @@ pub fn list_logs(broker: &Broker, now: Instant) -> LogList {
 /// Applies `trims` to this broker's replicas, and removes those that are done. Call it with the others after each turn.
 pub fn trim_logs(broker: &mut Broker, now: Instant, trims: &mut Vec<Trim>) {
     broker.wake(now);
-    broker.replicas.trim(&mut Turn { now, fx: &mut broker.fx }, trims);
+    broker.replicas.trim(
+        &mut Turn {
+            now,
+            fx: &mut broker.fx,
+        },
+        trims,
+    );
     broker.settle(now);
 }
 

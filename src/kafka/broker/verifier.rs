@@ -69,11 +69,16 @@ impl Verifier {
         result: Result<Offset, ErrorCode>,
     ) -> Result<Offset, ErrorCode> {
         let is_same = |other: &Unverified| other.producer == batch.producer && other.tp == batch.tp;
-        let has_earlier =
-            |all: &[Unverified]| all.iter().any(|other| is_same(other) && other.sequence < batch.sequence);
+        let has_earlier = |all: &[Unverified]| {
+            all.iter()
+                .any(|other| is_same(other) && other.sequence < batch.sequence)
+        };
         // One that is to be verified again may have come on another connection.
         if has_earlier(&self.refused)
-            || self.later.iter().any(|(_, waiting)| has_earlier(&waiting.unverified))
+            || self
+                .later
+                .iter()
+                .any(|(_, waiting)| has_earlier(&waiting.unverified))
         {
             return result.and(Err(ErrorCode::OutOfOrderSequenceNumber));
         }
@@ -89,18 +94,24 @@ impl Verifier {
 
     /// The time at which `Broker::verify_again` must be called next.
     pub(super) fn next_deadline(&self) -> Option<Instant> {
-        self.later.iter().map(|(at, _)| Some(*at)).fold(None, earliest)
+        self.later
+            .iter()
+            .map(|(at, _)| Some(*at))
+            .fold(None, earliest)
     }
 }
 
 impl Broker {
     /// Asks the transaction coordinator about a write.
     fn verify(&mut self, now: Instant, waiting: Waiting) {
-        let (broker, ..) = match self.coordinator_of(now, KeyType::Transaction as i8, waiting.id.as_str()) {
-            Ok(coordinator) => coordinator,
-            Err((error, _)) => return self.verified(now, waiting, |_| Err(error)),
+        let (broker, ..) =
+            match self.coordinator_of(now, KeyType::Transaction as i8, waiting.id.as_str()) {
+                Ok(coordinator) => coordinator,
+                Err((error, _)) => return self.verified(now, waiting, |_| Err(error)),
+            };
+        let Some((id, epoch)) = waiting.unverified.first().map(|first| first.producer) else {
+            return;
         };
-        let Some((id, epoch)) = waiting.unverified.first().map(|first| first.producer) else { return };
         if let Some(conn) = self.conn_of(waiting.asked.token) {
             self.connections.hold(conn, true);
         }
@@ -112,7 +123,9 @@ impl Broker {
                 Some(topic) => topic.partitions.push(tp.partition.0),
                 None => topics.push(
                     AddPartitionsToTxnTopic::default()
-                        .with_name(messages::TopicName(StrBytes::from_string(tp.topic.to_string())))
+                        .with_name(messages::TopicName(StrBytes::from_string(
+                            tp.topic.to_string(),
+                        )))
                         .with_partitions(vec![tp.partition.0]),
                 ),
             }
@@ -125,19 +138,31 @@ impl Broker {
             .with_topics(topics);
         let body = AddPartitionsToTxnRequest::default().with_transactions(vec![transaction]);
         let timeout = self.config.request_timeout();
-        let id = self.fx.request(Asker::Verifier, broker, Lane::Verify, body.into(), timeout);
+        let id = self
+            .fx
+            .request(Asker::Verifier, broker, Lane::Verify, body.into(), timeout);
         self.verifier.in_flight.insert(id, waiting);
     }
 
     /// Handles the coordinator's response.
-    pub(super) fn coordinator_answered(&mut self, now: Instant, id: RequestId, result: &PeerResult) {
-        let Some(waiting) = self.verifier.in_flight.remove(&id) else { return };
+    pub(super) fn coordinator_answered(
+        &mut self,
+        now: Instant,
+        id: RequestId,
+        result: &PeerResult,
+    ) {
+        let Some(waiting) = self.verifier.in_flight.remove(&id) else {
+            return;
+        };
         let answer = match result {
             Ok(Response::AddPartitionsToTxn(response)) => response,
             _ => return self.verified(now, waiting, |_| Err(ErrorCode::NetworkException)),
         };
         let whole = ErrorCode::try_from_code(answer.error_code);
-        let topics = answer.results_by_transaction.first().map(|result| &result.topic_results);
+        let topics = answer
+            .results_by_transaction
+            .first()
+            .map(|result| &result.topic_results);
         let mut codes = SortedMap::new();
         for topic in topics.into_iter().flatten() {
             let name = TopicName::from(topic.name.as_str());
@@ -155,7 +180,10 @@ impl Broker {
             let code = codes.get(tp).ok_or(ErrorCode::UnknownServerError)?;
             ErrorCode::try_from_code(*code).map_or(Ok(()), Err)
         };
-        let busy = waiting.unverified.iter().any(|one| of(&one.tp) == Err(ErrorCode::ConcurrentTransactions));
+        let busy = waiting
+            .unverified
+            .iter()
+            .any(|one| of(&one.tp) == Err(ErrorCode::ConcurrentTransactions));
         if waiting.adds && busy && now + RETRY < waiting.deadline {
             return self.verifier.later.push((now + RETRY, waiting));
         }
@@ -164,11 +192,13 @@ impl Broker {
 
     /// Repeats the requests that are due.
     pub(super) fn verify_again(&mut self, now: Instant) {
-        let (due, later) =
-            std::mem::take(&mut self.verifier.later).into_iter().partition(|(at, _)| *at <= now);
+        let (due, later) = std::mem::take(&mut self.verifier.later)
+            .into_iter()
+            .partition(|(at, _)| *at <= now);
         self.verifier.later = later;
         let due: Vec<(Instant, Waiting)> = due;
-        due.into_iter().for_each(|(_, waiting)| self.verify(now, waiting));
+        due.into_iter()
+            .for_each(|(_, waiting)| self.verify(now, waiting));
     }
 
     /// Continues a write after the coordinator's response.
@@ -178,7 +208,13 @@ impl Broker {
         waiting: Waiting,
         of: impl Fn(&TopicPartition) -> Result<(), ErrorCode>,
     ) {
-        let Waiting { asked, write, unverified, adds, .. } = waiting;
+        let Waiting {
+            asked,
+            write,
+            unverified,
+            adds,
+            ..
+        } = waiting;
         if let Some(conn) = self.conn_of(asked.token) {
             self.connections.hold(conn, false);
         }
@@ -189,7 +225,10 @@ impl Broker {
         let verified: Verified = unverified
             .into_iter()
             .map(|one| {
-                let turn = &mut Turn { now, fx: &mut self.fx };
+                let turn = &mut Turn {
+                    now,
+                    fx: &mut self.fx,
+                };
                 let result = match Some(one.producer) == producer {
                     true => of(&one.tp)
                         .and_then(|()| match self.replicas.abort_stale(turn, &one) {
@@ -206,13 +245,18 @@ impl Broker {
         let asked = Asked { now, ..asked };
         match write {
             Write::Produce(request) => self.produce(asked, request, &verified),
-            Write::Offsets(request) => self.commit_offsets(asked, request, verified.into_values().next()),
+            Write::Offsets(request) => {
+                self.commit_offsets(asked, request, verified.into_values().next())
+            }
         }
     }
 
     fn produce(&mut self, asked: Asked, request: ProduceRequest, verified: &Verified) {
         let call = Call {
-            turn: Turn { now: asked.now, fx: &mut self.fx },
+            turn: Turn {
+                now: asked.now,
+                fx: &mut self.fx,
+            },
             token: asked.token,
             version: asked.version,
         };
@@ -225,7 +269,12 @@ impl Broker {
         request: TxnOffsetCommitRequest,
         verified: Option<Result<Offset, ErrorCode>>,
     ) {
-        let Asked { now, token, version, .. } = asked;
+        let Asked {
+            now,
+            token,
+            version,
+            ..
+        } = asked;
         let verified = match verified.transpose() {
             Ok(verified) => verified,
             Err(error) => return self.fx.reply(token, request.refuse(version, error, "")),
@@ -235,8 +284,17 @@ impl Broker {
             epoch: ProducerEpoch(request.producer_epoch),
             verified,
         };
-        let call = Call { turn: Turn { now, fx: &mut self.fx }, token, version };
-        self.coordinators.groups.commit_in_transaction(call, txn, request);
+        let call = Call {
+            turn: Turn {
+                now,
+                fx: &mut self.fx,
+            },
+            token,
+            version,
+        };
+        self.coordinators
+            .groups
+            .commit_in_transaction(call, txn, request);
     }
 }
 
@@ -251,8 +309,12 @@ impl Write {
         };
         match error {
             ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
-            ErrorCode::TransactionAbortable if version < abortable_version => ErrorCode::InvalidTxnState,
-            ErrorCode::ConcurrentTransactions if is_produce && !adds => ErrorCode::NotEnoughReplicas,
+            ErrorCode::TransactionAbortable if version < abortable_version => {
+                ErrorCode::InvalidTxnState
+            }
+            ErrorCode::ConcurrentTransactions if is_produce && !adds => {
+                ErrorCode::NotEnoughReplicas
+            }
             ErrorCode::NetworkException
             | ErrorCode::CoordinatorLoadInProgress
             | ErrorCode::CoordinatorNotAvailable
@@ -282,11 +344,30 @@ impl Serve<ProduceRequest, Asked, ()> for Broker {
         let id = request.transactional_id.clone();
         let write = Write::Produce(request);
         match id {
-            Some(id) => self.verify(now, Waiting { asked, write, id, adds, unverified, deadline }),
+            Some(id) => self.verify(
+                now,
+                Waiting {
+                    asked,
+                    write,
+                    id,
+                    adds,
+                    unverified,
+                    deadline,
+                },
+            ),
             None => {
                 let id = TransactionalId::default();
-                let waiting = Waiting { asked, write, id, adds, unverified, deadline };
-                self.verified(now, waiting, |_| Err(ErrorCode::TransactionalIdAuthorizationFailed));
+                let waiting = Waiting {
+                    asked,
+                    write,
+                    id,
+                    adds,
+                    unverified,
+                    deadline,
+                };
+                self.verified(now, waiting, |_| {
+                    Err(ErrorCode::TransactionalIdAuthorizationFailed)
+                });
             }
         }
     }
@@ -295,20 +376,45 @@ impl Serve<ProduceRequest, Asked, ()> for Broker {
 impl Serve<TxnOffsetCommitRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: TxnOffsetCommitRequest, asked: Asked) {
         if request.group_id.is_empty() {
-            return self.fx.reply(asked.token, request.refuse(asked.version, ErrorCode::InvalidGroupId, ""));
+            return self.fx.reply(
+                asked.token,
+                request.refuse(asked.version, ErrorCode::InvalidGroupId, ""),
+            );
         }
-        let partition = partition_for(&request.group_id, self.coordinators.groups.offsets_partitions());
-        let tp = TopicPartition { topic: TopicName::from(OFFSETS_TOPIC.name), partition };
-        let producer = (ProducerId(request.producer_id.0), ProducerEpoch(request.producer_epoch));
+        let partition = partition_for(
+            &request.group_id,
+            self.coordinators.groups.offsets_partitions(),
+        );
+        let tp = TopicPartition {
+            topic: TopicName::from(OFFSETS_TOPIC.name),
+            partition,
+        };
+        let producer = (
+            ProducerId(request.producer_id.0),
+            ProducerEpoch(request.producer_epoch),
+        );
         // If this broker does not lead the partition, the group coordinator refuses the request.
         match self.replicas.unverified(&tp, producer) {
             None => self.commit_offsets(asked, request, None),
             Some(unverified) => {
                 let (now, adds) = (asked.now, asked.version >= OFFSETS_ADD_VERSION);
-                let (id, deadline) = (request.transactional_id.clone(), now + self.config.request_timeout());
+                let (id, deadline) = (
+                    request.transactional_id.clone(),
+                    now + self.config.request_timeout(),
+                );
                 let unverified = vec![unverified];
                 let write = Write::Offsets(request);
-                self.verify(now, Waiting { asked, write, id, adds, unverified, deadline });
+                self.verify(
+                    now,
+                    Waiting {
+                        asked,
+                        write,
+                        id,
+                        adds,
+                        unverified,
+                        deadline,
+                    },
+                );
             }
         }
     }

@@ -65,8 +65,12 @@ impl Assignor {
 
     /// The assignor of this name.
     pub fn by_name(name: &str) -> Option<Assignor> {
-        let all =
-            [Assignor::Range, Assignor::RoundRobin, Assignor::KafkaJsRoundRobin, Assignor::CooperativeSticky];
+        let all = [
+            Assignor::Range,
+            Assignor::RoundRobin,
+            Assignor::KafkaJsRoundRobin,
+            Assignor::CooperativeSticky,
+        ];
         all.into_iter().find(|assignor| assignor.name() == name)
     }
 
@@ -78,14 +82,18 @@ impl Assignor {
         counts: &SortedMap<TopicName, i32>,
         owned: &SortedMap<String, Assignment>,
     ) -> SortedMap<String, Assignment> {
-        let mut assignments: SortedMap<String, Assignment> =
-            members.keys().map(|member| (member.clone(), Assignment::new())).collect();
+        let mut assignments: SortedMap<String, Assignment> = members
+            .keys()
+            .map(|member| (member.clone(), Assignment::new()))
+            .collect();
         let mut subscribed: SortedMap<String, SortedSet<TopicName>> = SortedMap::new();
         for (member, topics) in members {
             subscribed.insert(member.clone(), topics.iter().cloned().collect());
         }
         let wants = |member: &String, topic: &TopicName| {
-            subscribed.get(member).is_some_and(|topics| topics.contains(topic))
+            subscribed
+                .get(member)
+                .is_some_and(|topics| topics.contains(topic))
         };
         let mut give = |member: &String, topic: &TopicName, partition: i32| {
             if let Some(assignment) = assignments.get_mut(member) {
@@ -104,23 +112,44 @@ impl Assignor {
                 let mut seats = Vec::new();
                 for (topic, count) in counts {
                     for partition in 0..*count {
-                        let member = names.iter().position(|m| wants(m, topic) && owns(m, topic, partition));
-                        seats.push(Seat { topic, partition, member });
+                        let member = names
+                            .iter()
+                            .position(|m| wants(m, topic) && owns(m, topic, partition));
+                        seats.push(Seat {
+                            topic,
+                            partition,
+                            member,
+                        });
                     }
                 }
-                balance(&mut seats, names.len(), |member, topic| wants(names[member], topic));
-                for Seat { topic, partition, member } in seats {
-                    let Some(member) = member.map(|member| names[member]) else { continue };
+                balance(&mut seats, names.len(), |member, topic| {
+                    wants(names[member], topic)
+                });
+                for Seat {
+                    topic,
+                    partition,
+                    member,
+                } in seats
+                {
+                    let Some(member) = member.map(|member| names[member]) else {
+                        continue;
+                    };
                     // A partition that moves goes to nobody. Its owner gives it up, and starts a second rebalance.
-                    if names.iter().all(|other| *other == member || !owns(other, topic, partition)) {
+                    if names
+                        .iter()
+                        .all(|other| *other == member || !owns(other, topic, partition))
+                    {
                         give(member, topic, partition);
                     }
                 }
             }
             Assignor::Range => {
                 for (topic, count) in counts {
-                    let takers: Vec<&String> = names.iter().copied().filter(|m| wants(m, topic)).collect();
-                    let Ok(takers_count) = i32::try_from(takers.len()) else { continue };
+                    let takers: Vec<&String> =
+                        names.iter().copied().filter(|m| wants(m, topic)).collect();
+                    let Ok(takers_count) = i32::try_from(takers.len()) else {
+                        continue;
+                    };
                     if takers_count == 0 {
                         continue;
                     }
@@ -143,7 +172,10 @@ impl Assignor {
                     }
                     for partition in 0..*count {
                         // Members that are not subscribed to the topic are skipped.
-                        while !names.get(at % names.len()).is_some_and(|member| wants(member, topic)) {
+                        while !names
+                            .get(at % names.len())
+                            .is_some_and(|member| wants(member, topic))
+                        {
                             at += 1;
                         }
                         if let Some(member) = names.get(at % names.len()) {
@@ -168,7 +200,10 @@ struct Seat<'a> {
 /// Gives partitions to their least busy subscribers: first the free partitions, then those of the busiest members.
 fn balance(seats: &mut [Seat<'_>], members: usize, wants: impl Fn(usize, &TopicName) -> bool) {
     let mut loads = vec![0; members];
-    seats.iter().filter_map(|seat| seat.member).for_each(|member| loads[member] += 1);
+    seats
+        .iter()
+        .filter_map(|seat| seat.member)
+        .for_each(|member| loads[member] += 1);
     // Each pass takes one partition from the members that have `level` partitions. The free ones count as the most.
     let free = seats.len() + 2;
     for level in (2..=free).rev() {
@@ -176,9 +211,11 @@ fn balance(seats: &mut [Seat<'_>], members: usize, wants: impl Fn(usize, &TopicN
             if seat.member.map_or(free, |member| loads[member]) < level {
                 continue;
             }
-            let takers =
-                (0..members).filter(|member| loads[*member] + 1 < level && wants(*member, seat.topic));
-            let Some(taker) = takers.min_by_key(|member| loads[*member]) else { continue };
+            let takers = (0..members)
+                .filter(|member| loads[*member] + 1 < level && wants(*member, seat.topic));
+            let Some(taker) = takers.min_by_key(|member| loads[*member]) else {
+                continue;
+            };
             loads[taker] += 1;
             if let Some(giver) = seat.member.replace(taker) {
                 loads[giver] -= 1;
@@ -191,16 +228,29 @@ fn balance(seats: &mut [Seat<'_>], members: usize, wants: impl Fn(usize, &TopicN
 mod tests {
     use super::*;
 
-    fn assign(assignor: Assignor, topics: &[(&str, i32)], members: &[(&str, &[&str])]) -> Vec<String> {
-        let counts = topics.iter().map(|(topic, count)| (TopicName::from(*topic), *count)).collect();
+    fn assign(
+        assignor: Assignor,
+        topics: &[(&str, i32)],
+        members: &[(&str, &[&str])],
+    ) -> Vec<String> {
+        let counts = topics
+            .iter()
+            .map(|(topic, count)| (TopicName::from(*topic), *count))
+            .collect();
         let members = members
             .iter()
             .map(|(member, topics)| {
-                ((*member).to_owned(), topics.iter().map(|t| TopicName::from(*t)).collect())
+                (
+                    (*member).to_owned(),
+                    topics.iter().map(|t| TopicName::from(*t)).collect(),
+                )
             })
             .collect();
         let assignments = assignor.assign(&members, &counts, &SortedMap::new());
-        assignments.into_iter().map(|(member, assignment)| format!("{member} {assignment:?}")).collect()
+        assignments
+            .into_iter()
+            .map(|(member, assignment)| format!("{member} {assignment:?}"))
+            .collect()
     }
 
     /// One cooperative rebalance of a topic, from each member's partitions to its next ones.
@@ -210,15 +260,28 @@ mod tests {
             .zip(owned)
             .map(|(member, owned)| (member.to_string(), [(topic.clone(), owned.to_vec())].into()))
             .collect();
-        let members = owned.keys().map(|member| (member.clone(), vec![topic.clone()])).collect();
-        let assignments = Assignor::CooperativeSticky.assign(&members, &[(topic, count)].into(), &owned);
-        assignments.into_values().map(|assignment| assignment.into_values().flatten().collect()).collect()
+        let members = owned
+            .keys()
+            .map(|member| (member.clone(), vec![topic.clone()]))
+            .collect();
+        let assignments =
+            Assignor::CooperativeSticky.assign(&members, &[(topic, count)].into(), &owned);
+        assignments
+            .into_values()
+            .map(|assignment| assignment.into_values().flatten().collect())
+            .collect()
     }
 
     #[test]
     fn only_surplus_partitions_move_and_only_after_their_owner_gave_them_up() {
-        assert_eq!(cooperate(6, &[&[0, 1], &[2, 3, 4, 5], &[]]), [vec![0, 1], vec![4, 5], vec![]]);
-        assert_eq!(cooperate(6, &[&[0, 1], &[4, 5], &[]]), [[0, 1], [4, 5], [2, 3]]);
+        assert_eq!(
+            cooperate(6, &[&[0, 1], &[2, 3, 4, 5], &[]]),
+            [vec![0, 1], vec![4, 5], vec![]]
+        );
+        assert_eq!(
+            cooperate(6, &[&[0, 1], &[4, 5], &[]]),
+            [[0, 1], [4, 5], [2, 3]]
+        );
     }
 
     #[test]
@@ -240,11 +303,18 @@ mod tests {
             ["C0 {t0: [0, 2], t1: [1]}", "C1 {t0: [1], t1: [0, 2]}"]
         );
         let topics = [("t0", 1), ("t1", 2), ("t2", 3)];
-        let members: [(&str, &[&str]); 3] =
-            [("C0", &["t0"]), ("C1", &["t0", "t1"]), ("C2", &["t0", "t1", "t2"])];
+        let members: [(&str, &[&str]); 3] = [
+            ("C0", &["t0"]),
+            ("C1", &["t0", "t1"]),
+            ("C2", &["t0", "t1", "t2"]),
+        ];
         assert_eq!(
             assign(Assignor::RoundRobin, &topics, &members),
-            ["C0 {t0: [0]}", "C1 {t1: [0]}", "C2 {t1: [1], t2: [0, 1, 2]}"]
+            [
+                "C0 {t0: [0]}",
+                "C1 {t1: [0]}",
+                "C2 {t1: [1], t2: [0, 1, 2]}"
+            ]
         );
     }
 }

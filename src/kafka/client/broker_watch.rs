@@ -46,7 +46,8 @@ impl BrokerWatch {
             self.has_ended = key == ApiKey::Produce as i16
                 || key == ApiKey::Fetch as i16
                 || (key == SaslHandshakeRequest::KEY && version == 0);
-            self.asked.push_back((key == ApiKey::Metadata as i16 && version >= 0).then_some(version));
+            self.asked
+                .push_back((key == ApiKey::Metadata as i16 && version >= 0).then_some(version));
         }
     }
 
@@ -56,10 +57,17 @@ impl BrokerWatch {
         while !self.has_ended
             && let Some(start) = self.responses.next(&mut bytes, RESPONSE_BYTES)
         {
-            let Some(version) = self.asked.pop_front().flatten() else { continue };
+            let Some(version) = self.asked.pop_front().flatten() else {
+                continue;
+            };
             let brokers = decode_metadata_brokers(version, start).unwrap_or_default();
             if !brokers.is_empty() {
-                named = Some(brokers.iter().map(|one| (one.host.as_str().to_owned(), one.port)).collect());
+                named = Some(
+                    brokers
+                        .iter()
+                        .map(|one| (one.host.as_str().to_owned(), one.port))
+                        .collect(),
+                );
             }
         }
         named
@@ -106,7 +114,9 @@ impl FrameStarts {
 #[cfg(test)]
 mod tests {
     use tabmq_protocol::messages::MetadataResponse;
-    use tabmq_protocol::messages::metadata_response::{MetadataResponseBroker, MetadataResponseTopic};
+    use tabmq_protocol::messages::metadata_response::{
+        MetadataResponseBroker, MetadataResponseTopic,
+    };
     use tabmq_protocol::{StrBytes, encode_response, supported_versions};
 
     use super::*;
@@ -114,12 +124,19 @@ mod tests {
     const METADATA: i16 = ApiKey::Metadata as i16;
 
     fn request(key: i16, version: i16) -> Vec<u8> {
-        [&12u32.to_be_bytes()[..], &key.to_be_bytes(), &version.to_be_bytes(), &[0; 8]].concat()
+        [
+            &12u32.to_be_bytes()[..],
+            &key.to_be_bytes(),
+            &version.to_be_bytes(),
+            &[0; 8],
+        ]
+        .concat()
     }
 
     fn metadata(version: i16, host: &'static str, topics: usize) -> Vec<u8> {
-        let broker =
-            MetadataResponseBroker::default().with_host(StrBytes::from_static_str(host)).with_port(9092);
+        let broker = MetadataResponseBroker::default()
+            .with_host(StrBytes::from_static_str(host))
+            .with_port(9092);
         let body = MetadataResponse::default()
             .with_brokers(vec![broker])
             .with_topics(vec![MetadataResponseTopic::default(); topics]);
@@ -129,10 +146,20 @@ mod tests {
     /// The hosts that the watch reports, when the bytes arrive in pieces of this size.
     fn hosts(requests: &[Vec<u8>], responses: &[Vec<u8>], piece: usize) -> Vec<String> {
         let mut watch = BrokerWatch::default();
-        requests.concat().chunks(piece).for_each(|bytes| watch.sent(bytes));
-        let named =
-            responses.concat().chunks(piece).filter_map(|bytes| watch.received(bytes)).collect::<Vec<_>>();
-        named.into_iter().flatten().map(|(host, port)| format!("{host}:{port}")).collect()
+        requests
+            .concat()
+            .chunks(piece)
+            .for_each(|bytes| watch.sent(bytes));
+        let named = responses
+            .concat()
+            .chunks(piece)
+            .filter_map(|bytes| watch.received(bytes))
+            .collect::<Vec<_>>();
+        named
+            .into_iter()
+            .flatten()
+            .map(|(host, port)| format!("{host}:{port}"))
+            .collect()
     }
 
     #[test]
@@ -141,7 +168,11 @@ mod tests {
         for version in first..=last {
             for piece in [1, 5, 1000] {
                 assert_eq!(
-                    hosts(&[request(METADATA, version)], &[metadata(version, "a", 1)], piece),
+                    hosts(
+                        &[request(METADATA, version)],
+                        &[metadata(version, "a", 1)],
+                        piece
+                    ),
                     ["a:9092"]
                 );
             }
@@ -159,11 +190,25 @@ mod tests {
     #[test]
     fn a_client_cannot_pass_another_response_off_as_metadata() {
         let (forged, right) = (metadata(12, "forged", 0), metadata(12, "a", 0));
-        let requests = [request(ApiKey::OffsetFetch as i16, 8), request(METADATA, 12)];
-        assert_eq!(hosts(&requests, &[forged.clone(), right, forged.clone()], 1), ["a:9092"]);
-        for uncertain in [request(0, 9), request(1, 12), request(17, 0), vec![0, 0, 0, 2, 0, 3]] {
+        let requests = [
+            request(ApiKey::OffsetFetch as i16, 8),
+            request(METADATA, 12),
+        ];
+        assert_eq!(
+            hosts(&requests, &[forged.clone(), right, forged.clone()], 1),
+            ["a:9092"]
+        );
+        for uncertain in [
+            request(0, 9),
+            request(1, 12),
+            request(17, 0),
+            vec![0, 0, 0, 2, 0, 3],
+        ] {
             let requests = [uncertain, request(METADATA, 12)];
-            assert_eq!(hosts(&requests, &[forged.clone(), forged.clone()], 1000), [""; 0]);
+            assert_eq!(
+                hosts(&requests, &[forged.clone(), forged.clone()], 1000),
+                [""; 0]
+            );
         }
     }
 

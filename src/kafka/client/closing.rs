@@ -27,7 +27,12 @@ impl Closing {
     /// Handlers have `handlers_wait` to finish.
     pub fn new(now: Instant, call: CallId, handlers_wait: Duration, net: &Net) -> Self {
         let leave_wait = LEAVE_WAIT.max(LEAVE_ROUND_TRIPS * net.round_trip());
-        Self { call, handlers_until: now + handlers_wait, leave_until: now + leave_wait, leave_wait }
+        Self {
+            call,
+            handlers_until: now + handlers_wait,
+            leave_until: now + leave_wait,
+            leave_wait,
+        }
     }
 
     /// Handlers still work. Leaving the group has its own time after they have finished, or have had their time.

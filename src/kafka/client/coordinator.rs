@@ -61,11 +61,15 @@ impl Turn<'_> {
     ) -> Option<Tag> {
         let (broker, body) = (self.coordinator.broker?, body.into());
         // The answer decides the protocol of the producer's transactions.
-        if body.key() == ApiKey::InitProducerId && self.net.transaction_protocol() != TransactionProtocol::V2
+        if body.key() == ApiKey::InitProducerId
+            && self.net.transaction_protocol() != TransactionProtocol::V2
         {
             self.net.refresh_features(self.now, broker);
         }
-        Some(self.net.send(self.now, broker, lane, body, version_max, timeout))
+        Some(
+            self.net
+                .send(self.now, broker, lane, body, version_max, timeout),
+        )
     }
 }
 
@@ -110,8 +114,9 @@ impl Coordinator {
         if self.is_known() || self.finding.is_some() || self.find_at.is_some_and(|at| at > now) {
             return;
         }
-        let body =
-            FindCoordinatorRequest::default().with_key(self.key.clone()).with_key_type(self.key_type as i8);
+        let body = FindCoordinatorRequest::default()
+            .with_key(self.key.clone())
+            .with_key_type(self.key_type as i8);
         let timeout = self.request_timeout.min(Duration::from_secs(5));
         self.finding = Some(net.send_to_any(now, body.into(), FIND_VERSION_MAX, timeout));
     }
@@ -134,7 +139,9 @@ impl Coordinator {
         let fatal = match &result {
             Ok(Response::FindCoordinator(body)) => ErrorCode::try_from_code(body.error_code)
                 .filter(|error| !may_pass(*error))
-                .map(|error| ClientError::protocol(error, body.error_message.as_deref()).to(tag.api)),
+                .map(|error| {
+                    ClientError::protocol(error, body.error_message.as_deref()).to(tag.api)
+                }),
             _ => net.fatal(&result),
         };
         match result {
@@ -143,9 +150,18 @@ impl Coordinator {
             }
             Ok(_) if self.short_pause.is_some() => {
                 self.find_at = self.short_pause.map(|pause| now + pause);
-                self.short_pause = self.short_pause.map(|pause| pause * 3 / 2).filter(|pause| *pause < RETRY);
+                self.short_pause = self
+                    .short_pause
+                    .map(|pause| pause * 3 / 2)
+                    .filter(|pause| *pause < RETRY);
             }
-            _ => self.find_at = Some(self.backoff.failed(now, Pace::LOOKUP, self.salt).max(now + TOPIC_MADE)),
+            _ => {
+                self.find_at = Some(
+                    self.backoff
+                        .failed(now, Pace::LOOKUP, self.salt)
+                        .max(now + TOPIC_MADE),
+                )
+            }
         }
         fatal.map(|error| self.name_in(error))
     }
@@ -165,6 +181,7 @@ impl Coordinator {
 
     /// When `find` is due.
     pub fn next_deadline(&self) -> Option<Instant> {
-        self.find_at.filter(|_| !self.is_known() && self.finding.is_none())
+        self.find_at
+            .filter(|_| !self.is_known() && self.finding.is_none())
     }
 }

@@ -110,21 +110,32 @@ impl ClientError {
     }
 
     pub(crate) fn of(kind: FailureKind, coded: Coded) -> Self {
-        Self { own_code: Some(Box::new(coded.clone())), ..Self::new(kind, coded.text) }
+        Self {
+            own_code: Some(Box::new(coded.clone())),
+            ..Self::new(kind, coded.text)
+        }
     }
 
     /// The failure as a code with values. A broker's error has Kafka's name as its code, unless the client knows more.
     pub fn coded(&self) -> Coded {
         let mut coded = self.bare_coded();
-        coded.values.extend(self.topic.clone().map(|topic| ("topic", topic)));
-        coded.values.extend(self.partition.map(|partition| ("partition", partition.to_string())));
+        coded
+            .values
+            .extend(self.topic.clone().map(|topic| ("topic", topic)));
+        coded.values.extend(
+            self.partition
+                .map(|partition| ("partition", partition.to_string())),
+        );
         coded
     }
 
     fn bare_coded(&self) -> Coded {
         match (&self.own_code, self.kind) {
             (Some(coded), _) => Coded::clone(coded),
-            (None, FailureKind::Protocol(error)) => Coded { text: self.message.clone(), ..error.coded() },
+            (None, FailureKind::Protocol(error)) => Coded {
+                text: self.message.clone(),
+                ..error.coded()
+            },
             (None, _) => Coded::other(&self.message),
         }
     }
@@ -132,7 +143,10 @@ impl ClientError {
     /// A broker's error, with its message if it has sent one.
     pub(crate) fn protocol(error: ErrorCode, message: Option<&str>) -> Self {
         let message = message.filter(|message| !message.is_empty());
-        Self::new(FailureKind::Protocol(error), message.map_or_else(|| wire_name(error), ToOwned::to_owned))
+        Self::new(
+            FailureKind::Protocol(error),
+            message.map_or_else(|| wire_name(error), ToOwned::to_owned),
+        )
     }
 
     /// Names the request that has failed. UNSUPPORTED_VERSION then says what the cluster needs.
@@ -140,7 +154,11 @@ impl ClientError {
         let unsupported = ErrorCode::UnsupportedVersion;
         if self.code() == Some(unsupported) {
             let is_bare = self.message == wire_name(unsupported);
-            self.message = if is_bare { lack(api) } else { format!("{} {}", self.message, lack(api)) };
+            self.message = if is_bare {
+                lack(api)
+            } else {
+                format!("{} {}", self.message, lack(api))
+            };
         }
         self
     }
@@ -165,7 +183,11 @@ impl ClientError {
             return self;
         }
         if kind == "topic" {
-            return if self.topic.is_some() { self } else { self.at(&name, None) };
+            return if self.topic.is_some() {
+                self
+            } else {
+                self.at(&name, None)
+            };
         }
         let mut coded = self.bare_coded();
         if coded.values.iter().all(|(known, _)| *known != kind) {
@@ -179,7 +201,9 @@ impl ClientError {
     pub(crate) fn after(mut self, last: Option<ErrorCode>) -> Self {
         if let Some(last) = last {
             self.message = format!("{} The last error was {}.", self.message, wire_name(last));
-            self.own_code.iter_mut().for_each(|coded| coded.text.clone_from(&self.message));
+            self.own_code
+                .iter_mut()
+                .for_each(|coded| coded.text.clone_from(&self.message));
         }
         self
     }
@@ -192,7 +216,11 @@ impl ClientError {
 
     /// Kafka's code, if a broker has sent one.
     pub(crate) fn code(&self) -> Option<ErrorCode> {
-        if let FailureKind::Protocol(error) = self.kind { Some(error) } else { None }
+        if let FailureKind::Protocol(error) = self.kind {
+            Some(error)
+        } else {
+            None
+        }
     }
 
     pub(crate) fn reaction(&self) -> Reaction {
@@ -231,28 +259,42 @@ impl Net {
 
     /// The failure of a request without a response, unless another attempt may get one.
     pub(crate) fn fatal<T>(&self, result: &Result<T, NetError>) -> Option<ClientError> {
-        result.as_ref().err().map(|error| self.failure(error)).filter(|error| !error.retriable())
+        result
+            .as_ref()
+            .err()
+            .map(|error| self.failure(error))
+            .filter(|error| !error.retriable())
     }
 
     /// Why the brokers will never name the topic's leaders. Other errors of metadata may end when somebody creates it.
     pub(crate) fn topic_refusal(&self, topic: &TopicName) -> Option<ClientError> {
-        let error = self.topic(topic)?.error.filter(|error| Reaction::to(*error) == Reaction::Stop)?;
-        Some(ClientError::protocol(error, None).to(ApiKey::Metadata).at(topic.as_str(), None))
+        let error = self
+            .topic(topic)?
+            .error
+            .filter(|error| Reaction::to(*error) == Reaction::Stop)?;
+        Some(
+            ClientError::protocol(error, None)
+                .to(ApiKey::Metadata)
+                .at(topic.as_str(), None),
+        )
     }
 }
 
 impl From<&NetError> for ClientError {
     fn from(error: &NetError) -> Self {
         match error {
-            NetError::Unreachable => {
-                Self::of(FailureKind::Connection, coded!("brokerAway", "The broker could not be reached."))
-            }
-            NetError::Disconnected => {
-                Self::of(FailureKind::Connection, coded!("connectionLost", "The connection was lost."))
-            }
-            NetError::TimedOut => {
-                Self::of(FailureKind::Timeout, coded!("unanswered", "The broker did not answer in time."))
-            }
+            NetError::Unreachable => Self::of(
+                FailureKind::Connection,
+                coded!("brokerAway", "The broker could not be reached."),
+            ),
+            NetError::Disconnected => Self::of(
+                FailureKind::Connection,
+                coded!("connectionLost", "The connection was lost."),
+            ),
+            NetError::TimedOut => Self::of(
+                FailureKind::Timeout,
+                coded!("unanswered", "The broker did not answer in time."),
+            ),
             NetError::Undecodable => Self::of(
                 FailureKind::Connection,
                 coded!("undecodable", "The broker's answer could not be read."),

@@ -30,14 +30,14 @@ use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
 
 pub use admin::{
-    Admin, AdminCall, AdminReply, ConfigChange, HangingTransaction, NewPartitions, NewReplicas, NewTopic,
-    TransactionFilter,
+    Admin, AdminCall, AdminReply, ConfigChange, HangingTransaction, NewPartitions, NewReplicas,
+    NewTopic, TransactionFilter,
 };
 pub use assignor::{Assignor, Strategy};
 pub use broker_watch::BrokerWatch;
 pub use consumer::{
-    Consumer, ConsumerCall, ConsumerEvent, ConsumerNotice, ConsumerOptions, ConsumerReply, DeliveryControl,
-    GroupProtocol,
+    Consumer, ConsumerCall, ConsumerEvent, ConsumerNotice, ConsumerOptions, ConsumerReply,
+    DeliveryControl, GroupProtocol,
 };
 pub use copier::{
     BatchCall, BatchClient, BatchReply, Bound, Copier, CopierCall, CopierReply, ReadBatches, Writes,
@@ -126,7 +126,10 @@ struct Outbox<R, E> {
 
 impl<R, E> Default for Outbox<R, E> {
     fn default() -> Self {
-        Self { replies: VecDeque::new(), events: VecDeque::new() }
+        Self {
+            replies: VecDeque::new(),
+            events: VecDeque::new(),
+        }
     }
 }
 
@@ -142,7 +145,9 @@ impl<R, E> Outbox<R, E> {
         if let Some(event) = self.events.pop_front() {
             return Some(ClientOutput::Event(event));
         }
-        self.replies.pop_front().map(|(call, result)| ClientOutput::Reply(call, result))
+        self.replies
+            .pop_front()
+            .map(|(call, result)| ClientOutput::Reply(call, result))
     }
 }
 

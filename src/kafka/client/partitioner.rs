@@ -66,7 +66,9 @@ impl Spread {
 
     /// Sets the partitions to choose from: at least one, in ascending order.
     pub fn choose_among(&mut self, partitions: Vec<i32>) {
-        self.moves_on |= self.current.is_some_and(|current| partitions.binary_search(&current).is_err());
+        self.moves_on |= self
+            .current
+            .is_some_and(|current| partitions.binary_search(&current).is_err());
         self.partitions = partitions;
     }
 
@@ -74,7 +76,9 @@ impl Spread {
     pub fn next(&mut self, how: Partitioner, rng: &mut Rng) -> i32 {
         let at = match self.current {
             Some(current) if how == Partitioner::Sticky && !self.moves_on => return current,
-            Some(current) => self.partitions.partition_point(|partition| *partition <= current),
+            Some(current) => self
+                .partitions
+                .partition_point(|partition| *partition <= current),
             None => rng.below(self.partitions.len() as u64) as usize,
         };
 
@@ -90,7 +94,8 @@ impl Spread {
     pub fn count(&mut self, size: usize, batch_bytes: usize) {
         self.records += 1;
         self.bytes += size;
-        self.moves_on = self.records >= STICKY_RECORDS_MAX || self.bytes >= STICKY_BYTES_MAX.min(batch_bytes);
+        self.moves_on =
+            self.records >= STICKY_RECORDS_MAX || self.bytes >= STICKY_BYTES_MAX.min(batch_bytes);
     }
 
     /// Chooses another partition, after the batch of the current one is sent. Turns go on where they are.
@@ -112,7 +117,10 @@ mod tests {
             ("foobar", -790_332_482),
             ("a-little-bit-long-string", -985_981_536),
             ("a-little-bit-longer-string", -1_486_304_829),
-            ("lkjh234lh9fiuh90y23oiuhsafujhadof229phr9h19h89h8", -58_897_971),
+            (
+                "lkjh234lh9fiuh90y23oiuhsafujhadof229phr9h19h89h8",
+                -58_897_971,
+            ),
             ("abc", 479_470_107),
         ] {
             assert_eq!(murmur2(key.as_bytes()), hash, "{key}");
@@ -133,6 +141,9 @@ mod tests {
             next
         });
         let turns: Vec<i32> = turns.collect();
-        assert!(turns.windows(2).all(|pair| pair[1] == (pair[0] + 1) % 6), "{turns:?}");
+        assert!(
+            turns.windows(2).all(|pair| pair[1] == (pair[0] + 1) % 6),
+            "{turns:?}"
+        );
     }
 }

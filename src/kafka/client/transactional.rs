@@ -29,10 +29,16 @@ impl Writer {
     }
 
     /// `partitions` are sorted by topic.
-    pub fn add_partitions<'a>(self, partitions: impl Iterator<Item = &'a (TopicName, i32)>) -> Request {
+    pub fn add_partitions<'a>(
+        self,
+        partitions: impl Iterator<Item = &'a (TopicName, i32)>,
+    ) -> Request {
         let mut topics: Vec<AddPartitionsToTxnTopic> = Vec::new();
         for (topic, partition) in partitions {
-            match topics.last_mut().filter(|last| last.name.as_str() == topic.as_str()) {
+            match topics
+                .last_mut()
+                .filter(|last| last.name.as_str() == topic.as_str())
+            {
                 Some(last) => last.partitions.push(*partition),
                 None => topics.push(AddPartitionsToTxnTopic {
                     name: wire_topic(topic.as_str()),
@@ -70,17 +76,29 @@ pub fn version_max(protocol: TransactionProtocol, api: ApiKey) -> i16 {
 }
 
 /// As `error_of`, for the user: with the topic that was denied, or the version that is missing.
-pub fn failure_of(net: &Net, api: ApiKey, result: &Result<Response, NetError>) -> Option<ClientError> {
+pub fn failure_of(
+    net: &Net,
+    api: ApiKey,
+    result: &Result<Response, NetError>,
+) -> Option<ClientError> {
     let error = error_of(result)?;
     let denied = ErrorCode::TopicAuthorizationFailed.code();
     let topic = match result {
         Err(NetError::Unsupported(_)) => {
-            return Some(ClientError::protocol(error, Some(&net.why_unsupported(api))));
+            return Some(ClientError::protocol(
+                error,
+                Some(&net.why_unsupported(api)),
+            ));
         }
         Ok(Response::AddPartitionsToTxn(body)) => body
             .results_by_topic_v3_and_below
             .iter()
-            .find(|topic| topic.results_by_partition.iter().any(|one| one.partition_error_code == denied))
+            .find(|topic| {
+                topic
+                    .results_by_partition
+                    .iter()
+                    .any(|one| one.partition_error_code == denied)
+            })
             .map(|topic| topic.name.as_str()),
         Ok(Response::TxnOffsetCommit(body)) => body
             .topics
@@ -103,17 +121,29 @@ pub fn error_of(result: &Result<Response, NetError>) -> Option<ErrorCode> {
         Ok(Response::AddOffsetsToTxn(body)) => vec![body.error_code],
         Ok(Response::EndTxn(body)) => vec![body.error_code],
         Ok(Response::AddPartitionsToTxn(body)) => {
-            let partitions =
-                body.results_by_topic_v3_and_below.iter().flat_map(|one| &one.results_by_partition);
-            partitions.map(|partition| partition.partition_error_code).collect()
+            let partitions = body
+                .results_by_topic_v3_and_below
+                .iter()
+                .flat_map(|one| &one.results_by_partition);
+            partitions
+                .map(|partition| partition.partition_error_code)
+                .collect()
         }
-        Ok(Response::TxnOffsetCommit(body)) => {
-            body.topics.iter().flat_map(|topic| &topic.partitions).map(|one| one.error_code).collect()
-        }
+        Ok(Response::TxnOffsetCommit(body)) => body
+            .topics
+            .iter()
+            .flat_map(|topic| &topic.partitions)
+            .map(|one| one.error_code)
+            .collect(),
         Err(NetError::Unsupported(_)) => return Some(ErrorCode::UnsupportedVersion),
         _ => return Some(ErrorCode::NetworkException),
     };
     let errors = codes.into_iter().filter_map(ErrorCode::try_from_code);
     // OPERATION_NOT_ATTEMPTED only says that another partition has an error.
-    errors.min_by_key(|error| (*error == ErrorCode::OperationNotAttempted, error.is_retriable()))
+    errors.min_by_key(|error| {
+        (
+            *error == ErrorCode::OperationNotAttempted,
+            error.is_retriable(),
+        )
+    })
 }

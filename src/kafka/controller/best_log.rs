@@ -47,37 +47,64 @@ pub(super) struct Choice {
 pub(super) fn choose(replicas: &[Replica], allows_unclean: bool) -> Option<Choice> {
     let answers = || replicas.iter().filter_map(|replica| replica.end);
     let absent = || replicas.iter().filter(|replica| replica.end.is_none());
-    let mut candidates: Vec<LogEnd> =
-        replicas.iter().filter(|replica| replica.is_candidate).filter_map(|replica| replica.end).collect();
-    let has_intact = candidates.iter().any(|end| end.condition == Condition::Intact);
+    let mut candidates: Vec<LogEnd> = replicas
+        .iter()
+        .filter(|replica| replica.is_candidate)
+        .filter_map(|replica| replica.end)
+        .collect();
+    let has_intact = candidates
+        .iter()
+        .any(|end| end.condition == Condition::Intact);
     let is_complete = has_intact && candidates.len() > 1;
     if absent().any(|replica| replica.is_expected && (replica.is_candidate || !is_complete)) {
         return None;
     }
-    let all_are_short = candidates.iter().all(|end| end.condition == Condition::Short);
-    let may_lose = candidates.is_empty() || absent().any(|replica| replica.is_candidate || all_are_short);
+    let all_are_short = candidates
+        .iter()
+        .all(|end| end.condition == Condition::Short);
+    let may_lose =
+        candidates.is_empty() || absent().any(|replica| replica.is_candidate || all_are_short);
     if may_lose && !is_complete && !allows_unclean {
         return None;
     }
     candidates.retain(|end| !has_intact || end.condition != Condition::Damaged);
     let best = match latest(&candidates) {
         Some(best) if is_complete => best,
-        Some(best) => latest(&answers().filter(|end| may_replace(end, &best)).collect::<Vec<_>>())?,
+        Some(best) => latest(
+            &answers()
+                .filter(|end| may_replace(end, &best))
+                .collect::<Vec<_>>(),
+        )?,
         None => latest(&answers().collect::<Vec<_>>())?,
     };
     let contents = |end: LogEnd| (end.epoch, end.offset, end.condition == Condition::Damaged);
-    let same = replicas.iter().filter(|replica| replica.end.map(contents) == Some(contents(best)));
+    let same = replicas
+        .iter()
+        .filter(|replica| replica.end.map(contents) == Some(contents(best)));
     // Damaged logs may differ in what they lack. Outside the ISR, the others combine their records with the leader's.
-    let count = if best.condition == Condition::Damaged { 1 } else { replicas.len() };
-    Some(Choice { isr: same.take(count).map(|replica| replica.id).collect(), is_complete })
+    let count = if best.condition == Condition::Damaged {
+        1
+    } else {
+        replicas.len()
+    };
+    Some(Choice {
+        isr: same.take(count).map(|replica| replica.id).collect(),
+        is_complete,
+    })
 }
 
 /// The log with the latest epoch, and then the longest one.
 fn latest(ends: &[LogEnd]) -> Option<LogEnd> {
     // A log that retention has emptied has no epoch, but everything before its end was committed.
-    let committed = ends.iter().filter(|end| end.epoch.is_none()).map(|end| end.offset).max();
+    let committed = ends
+        .iter()
+        .filter(|end| end.epoch.is_none())
+        .map(|end| end.offset)
+        .max();
     let complete = ends.iter().filter(|end| Some(end.offset) >= committed);
-    complete.max_by_key(|end| (end.epoch, end.offset, end.condition)).copied()
+    complete
+        .max_by_key(|end| (end.epoch, end.offset, end.condition))
+        .copied()
 }
 
 /// True if `other` may lead in place of the best candidate.
@@ -86,7 +113,9 @@ fn may_replace(other: &LogEnd, best: &LogEnd) -> bool {
     match best.condition {
         Condition::Short | Condition::Damaged => is_as_long,
         Condition::Intact if best.offset == Offset::ZERO => true,
-        Condition::Intact => is_as_long && other.epoch == best.epoch && other.condition != Condition::Damaged,
+        Condition::Intact => {
+            is_as_long && other.epoch == best.epoch && other.condition != Condition::Damaged
+        }
     }
 }
 
@@ -97,21 +126,33 @@ mod tests {
     /// `c` marks a candidate. Then `EPOCH:OFFSET` with `!` for damaged or `<` for short, or `down`, or `starting`.
     fn replica((text, id): (&str, i32)) -> Replica {
         let state = text.trim_start_matches('c');
-        let end = state.trim_end_matches(['!', '<']).split_once(':').map(|(epoch, offset)| LogEnd {
-            epoch: epoch.parse().ok().map(LeaderEpoch),
-            offset: Offset(offset.parse().unwrap()),
-            condition: match state.chars().last() {
-                Some('!') => Condition::Damaged,
-                Some('<') => Condition::Short,
-                _ => Condition::Intact,
-            },
-        });
-        Replica { id: BrokerId(id), is_candidate: state != text, is_expected: state != "down", end }
+        let end = state
+            .trim_end_matches(['!', '<'])
+            .split_once(':')
+            .map(|(epoch, offset)| LogEnd {
+                epoch: epoch.parse().ok().map(LeaderEpoch),
+                offset: Offset(offset.parse().unwrap()),
+                condition: match state.chars().last() {
+                    Some('!') => Condition::Damaged,
+                    Some('<') => Condition::Short,
+                    _ => Condition::Intact,
+                },
+            });
+        Replica {
+            id: BrokerId(id),
+            is_candidate: state != text,
+            is_expected: state != "down",
+            end,
+        }
     }
 
     fn isr(replicas: &str, allows_unclean: bool) -> Vec<i32> {
         let replicas: Vec<Replica> = replicas.split(' ').zip(1..).map(replica).collect();
-        choose(&replicas, allows_unclean).iter().flat_map(|choice| &choice.isr).map(|id| id.0).collect()
+        choose(&replicas, allows_unclean)
+            .iter()
+            .flat_map(|choice| &choice.isr)
+            .map(|id| id.0)
+            .collect()
     }
 
     #[test]
@@ -144,7 +185,12 @@ mod tests {
 
     #[test]
     fn only_a_topic_with_unclean_elections_does_without_a_replica_that_may_have_more() {
-        for replicas in ["c1:9 cdown cdown", "1:9 1:5 cdown", "c-:0< down down", "c1:2< c-:0< cdown"] {
+        for replicas in [
+            "c1:9 cdown cdown",
+            "1:9 1:5 cdown",
+            "c-:0< down down",
+            "c1:2< c-:0< cdown",
+        ] {
             assert_eq!(isr(replicas, false), [0; 0], "{replicas}");
             assert_eq!(isr(replicas, true), [1], "{replicas}");
         }

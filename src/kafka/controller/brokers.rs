@@ -5,8 +5,8 @@ use tabmq_base::time::Instant;
 use tabmq_base::types::{BrokerEpoch, BrokerId, Offset};
 use tabmq_protocol::Serve;
 use tabmq_protocol::messages::{
-    BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest, BrokerRegistrationResponse,
-    UnregisterBrokerRequest, UnregisterBrokerResponse,
+    BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest,
+    BrokerRegistrationResponse, UnregisterBrokerRequest, UnregisterBrokerResponse,
 };
 use tabmq_protocol::{ErrorCode, StrBytes};
 
@@ -29,8 +29,11 @@ impl Controller {
         let known = self.image.broker(id);
         // An incarnation that names the session's broker epoch is the same broker, not another with the same id.
         let same = known.is_some_and(|broker| broker.epoch.0 == request.previous_broker_epoch);
-        let held =
-            !same && self.sessions.get(&id).is_some_and(|session| session.heard && session.ends_at > now);
+        let held = !same
+            && self
+                .sessions
+                .get(&id)
+                .is_some_and(|session| session.heard && session.ends_at > now);
         let error = if request.cluster_id.as_str() != self.config.cluster_id {
             Some(ErrorCode::InconsistentClusterId)
         } else if listener.is_none() {
@@ -42,15 +45,24 @@ impl Controller {
         };
         let (Some(listener), None) = (listener, error) else {
             let code = tabmq_protocol::error::code_of(error);
-            let response = BrokerRegistrationResponse::default().with_error_code(code).with_broker_epoch(-1);
-            return Decision { response: Some(response.into()), ..Decision::default() };
+            let response = BrokerRegistrationResponse::default()
+                .with_error_code(code)
+                .with_broker_epoch(-1);
+            return Decision {
+                response: Some(response.into()),
+                ..Decision::default()
+            };
         };
         let mut decision = Decision::default();
         if let Some(broker) = known.filter(|broker| broker.incarnation == request.incarnation_id) {
             // The broker repeats its registration because it did not get the response. It keeps its leaderships.
             let epoch = broker.epoch.0;
             self.heard(now, id);
-            decision.response = Some(BrokerRegistrationResponse::default().with_broker_epoch(epoch).into());
+            decision.response = Some(
+                BrokerRegistrationResponse::default()
+                    .with_broker_epoch(epoch)
+                    .into(),
+            );
             return decision;
         }
         // A broker that names its last epoch had a clean shutdown (KIP-966).
@@ -76,7 +88,11 @@ impl Controller {
             self.leave_partitions(id, leaving, &mut decision);
         }
         self.heard(now, id);
-        decision.response = Some(BrokerRegistrationResponse::default().with_broker_epoch(epoch.0).into());
+        decision.response = Some(
+            BrokerRegistrationResponse::default()
+                .with_broker_epoch(epoch.0)
+                .into(),
+        );
         decision
     }
 
@@ -84,20 +100,23 @@ impl Controller {
     pub fn heartbeat(&mut self, now: Instant, request: &BrokerHeartbeatRequest) -> Decision {
         let id = BrokerId(request.broker_id.0);
         if let Some(error) = self.broker_epoch_error(id, BrokerEpoch(request.broker_epoch)) {
-            let response =
-                BrokerHeartbeatResponse::default().with_error_code(error.code()).with_is_fenced(true);
-            return Decision { response: Some(response.into()), ..Decision::default() };
+            let response = BrokerHeartbeatResponse::default()
+                .with_error_code(error.code())
+                .with_is_fenced(true);
+            return Decision {
+                response: Some(response.into()),
+                ..Decision::default()
+            };
         }
         let is_first = self.sessions.get(&id).is_none_or(|session| !session.heard);
         self.heard(now, id);
         let mut decision = Decision::default();
         // A recovery needs the broker's replicas, which it opens only after the record of its registration.
-        let caught_up =
-            request.current_metadata_offset >= request.broker_epoch + i64::from(!self.recoveries.is_empty());
-        let (fenced, stopping) = self
-            .image
-            .broker(id)
-            .map_or((true, false), |broker| (broker.fenced, broker.in_controlled_shutdown));
+        let caught_up = request.current_metadata_offset
+            >= request.broker_epoch + i64::from(!self.recoveries.is_empty());
+        let (fenced, stopping) = self.image.broker(id).map_or((true, false), |broker| {
+            (broker.fenced, broker.in_controlled_shutdown)
+        });
         if request.want_shut_down {
             if !stopping {
                 self.change_registration(id, None, true, &mut decision);
@@ -113,7 +132,11 @@ impl Controller {
         }
         self.recover_partitions(now, &mut decision);
         // Heartbeats are frequent, so only that of a broker that wants to stop searches all partitions.
-        let leads = || self.image.partitions().any(|(_, _, _, state)| state.leader == Some(id));
+        let leads = || {
+            self.image
+                .partitions()
+                .any(|(_, _, _, state)| state.leader == Some(id))
+        };
         let should_shut_down = request.want_shut_down && !leads();
         if should_shut_down && !fenced {
             // The broker stops now and sends no more heartbeats, so it is fenced at once.
@@ -144,7 +167,10 @@ impl Controller {
             Some(epoch) => {
                 self.sessions.remove(&id);
                 self.leave_partitions(id, Leaving::Unclean, &mut decision);
-                self.decide(MetadataRecord::UnregisterBroker { id, epoch }, &mut decision);
+                self.decide(
+                    MetadataRecord::UnregisterBroker { id, epoch },
+                    &mut decision,
+                );
             }
         }
         decision.response = Some(response.into());
@@ -152,8 +178,12 @@ impl Controller {
     }
 
     pub(super) fn fence_silent(&mut self, now: Instant, decision: &mut Decision) {
-        let silent: Vec<BrokerId> =
-            self.sessions.iter().filter(|(_, session)| session.ends_at <= now).map(|(id, _)| *id).collect();
+        let silent: Vec<BrokerId> = self
+            .sessions
+            .iter()
+            .filter(|(_, session)| session.ends_at <= now)
+            .map(|(id, _)| *id)
+            .collect();
         for id in silent {
             self.fence(id, decision);
         }
@@ -170,7 +200,13 @@ impl Controller {
 
     fn heard(&mut self, now: Instant, id: BrokerId) {
         let ends_at = now + self.config.broker_session_timeout();
-        self.sessions.insert(id, Session { ends_at, heard: true });
+        self.sessions.insert(
+            id,
+            Session {
+                ends_at,
+                heard: true,
+            },
+        );
     }
 
     pub(super) fn fence(&mut self, id: BrokerId, decision: &mut Decision) {
@@ -190,8 +226,12 @@ impl Controller {
     ) {
         if let Some(broker) = self.image.broker(id) {
             let epoch = broker.epoch;
-            let record =
-                MetadataRecord::BrokerRegistrationChange { id, epoch, fenced, in_controlled_shutdown };
+            let record = MetadataRecord::BrokerRegistrationChange {
+                id,
+                epoch,
+                fenced,
+                in_controlled_shutdown,
+            };
             self.decide(record, decision);
         }
     }

@@ -97,7 +97,12 @@ impl<'a> Change<'a> {
     pub(super) fn without_unclean(mut self, id: BrokerId) -> Self {
         // The other members may have ended together with it. If one of them became leader, the metadata would say that
         // this one alone has all records.
-        if self.isr.contains(&id) && !self.isr.iter().any(|other| *other != id && self.is_heard(*other)) {
+        if self.isr.contains(&id)
+            && !self
+                .isr
+                .iter()
+                .any(|other| *other != id && self.is_heard(*other))
+        {
             self.isr.clear();
         }
         self.unclean_shutdown = Some(id);
@@ -115,9 +120,17 @@ impl<'a> Change<'a> {
     }
 
     /// The record of the change; `None` if nothing changes.
-    pub(super) fn record(self, topic: TopicId, partition: PartitionIndex) -> Option<MetadataRecord> {
+    pub(super) fn record(
+        self,
+        topic: TopicId,
+        partition: PartitionIndex,
+    ) -> Option<MetadataRecord> {
         let change = self.build();
-        (!change.is_empty()).then_some(MetadataRecord::PartitionChange { topic, partition, change })
+        (!change.is_empty()).then_some(MetadataRecord::PartitionChange {
+            topic,
+            partition,
+            change,
+        })
     }
 
     fn build(mut self) -> PartitionChange {
@@ -125,12 +138,15 @@ impl<'a> Change<'a> {
         self.complete_reassignment();
         // Without the feature, the ELR exists only during a recovery.
         let has_elr = self.rules.elr;
-        let recovers = self.unclean_shutdown.is_some() && self.isr.is_empty() && self.replicas.len() > 1;
+        let recovers =
+            self.unclean_shutdown.is_some() && self.isr.is_empty() && self.replicas.len() > 1;
         self.rules.elr |= recovers || before.isr.is_empty();
         self.keep_eligible();
         let (elected, unclean) = self.elected();
-        let mut change =
-            PartitionChange { leader: (elected != before.leader).then_some(elected), ..Default::default() };
+        let mut change = PartitionChange {
+            leader: (elected != before.leader).then_some(elected),
+            ..Default::default()
+        };
         if change.leader.is_some()
             && let Some(leader) = elected
         {
@@ -202,8 +218,11 @@ impl<'a> Change<'a> {
                 self.elr.push(*id);
             }
         }
-        let lost = self.unclean_shutdown.filter(|_| !mutated(Mutation::EligibleAfterUncleanShutdown));
-        self.elr.retain(|id| !self.isr.contains(id) && self.replicas.contains(id) && Some(*id) != lost);
+        let lost = self
+            .unclean_shutdown
+            .filter(|_| !mutated(Mutation::EligibleAfterUncleanShutdown));
+        self.elr
+            .retain(|id| !self.isr.contains(id) && self.replicas.contains(id) && Some(*id) != lost);
     }
 
     fn meets_min_isr(&self) -> bool {
@@ -234,17 +253,21 @@ impl<'a> Change<'a> {
         // A recovery elects the best replica, and not just any.
         let recovers = self.unclean_shutdown.is_some() || self.before.needs_recovery();
         let by_config = self.election == Election::Online && self.rules.unclean && !recovers;
-        let unclean =
-            by_config || self.election == Election::Unclean || mutated(Mutation::UncleanWithoutLeave);
-        match replicas.clone().find(|id| unclean && (self.acceptable)(*id)) {
+        let unclean = by_config
+            || self.election == Election::Unclean
+            || mutated(Mutation::UncleanWithoutLeave);
+        match replicas
+            .clone()
+            .find(|id| unclean && (self.acceptable)(*id))
+        {
             Some(leader) => (Some(leader), true),
             None => (None, false),
         }
     }
 
     fn may_lead(&self, id: BrokerId) -> bool {
-        let has_all =
-            self.isr.contains(&id) || (self.isr.is_empty() && self.elr.contains(&id) && self.is_heard(id));
+        let has_all = self.isr.contains(&id)
+            || (self.isr.is_empty() && self.elr.contains(&id) && self.is_heard(id));
         (has_all || mutated(Mutation::ElectOutOfSync)) && (self.acceptable)(id)
     }
 
@@ -256,7 +279,10 @@ impl<'a> Change<'a> {
     /// Notes the last leader when the ISR becomes empty, and each replica that would be eligible if it had not restarted.
     fn keep_last_known(&mut self, elected: Option<BrokerId>) {
         let before = self.before;
-        let last_leader = before.leader.or(before.isr.last().copied()).filter(|_| self.isr.is_empty());
+        let last_leader = before
+            .leader
+            .or(before.isr.last().copied())
+            .filter(|_| self.isr.is_empty());
         for id in last_leader.into_iter().chain(self.unclean_shutdown) {
             if !self.last_known_elr.contains(&id) {
                 self.last_known_elr.push(id);

@@ -6,13 +6,15 @@
 //! or a broker config that can't change, INVALID_CONFIG for an invalid value.
 
 use tabmq_base::config::{
-    BrokerConfig, ConfigError, Kind, check_client_metrics, check_group_configs, check_topic_configs,
-    group_config_kind, topic_config_kind,
+    BrokerConfig, ConfigError, Kind, check_client_metrics, check_group_configs,
+    check_topic_configs, group_config_kind, topic_config_kind,
 };
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::{BrokerId, TopicName, check_topic_name};
 use tabmq_protocol::Serve;
-use tabmq_protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
+use tabmq_protocol::messages::incremental_alter_configs_request::{
+    AlterConfigsResource, AlterableConfig,
+};
 use tabmq_protocol::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
 use tabmq_protocol::messages::{
     AlterConfigsRequest, AlterConfigsResponse, IncrementalAlterConfigsRequest,
@@ -36,11 +38,16 @@ const MIN_ISR: &str = "min.insync.replicas";
 
 impl Controller {
     /// Sets, unsets, appends to and subtracts from single configs of resources.
-    pub fn incremental_alter_configs(&mut self, request: &IncrementalAlterConfigsRequest) -> Decision {
+    pub fn incremental_alter_configs(
+        &mut self,
+        request: &IncrementalAlterConfigsRequest,
+    ) -> Decision {
         let mut decision = Decision::default();
         let mut times = SortedMap::new();
         for asked in &request.resources {
-            *times.entry((asked.resource_type, asked.resource_name.to_string())).or_insert(0) += 1;
+            *times
+                .entry((asked.resource_type, asked.resource_name.to_string()))
+                .or_insert(0) += 1;
         }
         let mut responses = Vec::new();
         for asked in &request.resources {
@@ -49,9 +56,14 @@ impl Controller {
                 .with_resource_name(asked.resource_name.clone())
                 .with_error_message(None);
             let planned = match times.get(&(asked.resource_type, asked.resource_name.to_string())) {
-                Some(1) if asked.resource_type == Resource::BROKER_LOGGER => self.loggers_changed(asked),
+                Some(1) if asked.resource_type == Resource::BROKER_LOGGER => {
+                    self.loggers_changed(asked)
+                }
                 Some(1) => self.config_records(asked),
-                _ => Err((ErrorCode::InvalidRequest, "Each resource must appear at most once.".to_owned())),
+                _ => Err((
+                    ErrorCode::InvalidRequest,
+                    "Each resource must appear at most once.".to_owned(),
+                )),
             };
             responses.push(match planned {
                 Err((error, message)) => response
@@ -78,15 +90,26 @@ impl Controller {
         // A repeated resource is refused, so it needs no copy of its configs.
         let mut seen = SortedSet::new();
         let resources = request.resources.iter().map(|asked| {
-            let named: SortedSet<&str> = asked.configs.iter().map(|config| config.name.as_str()).collect();
-            let known = self.resource_of(asked.resource_type, asked.resource_name.as_str()).ok();
+            let named: SortedSet<&str> = asked
+                .configs
+                .iter()
+                .map(|config| config.name.as_str())
+                .collect();
+            let known = self
+                .resource_of(asked.resource_type, asked.resource_name.as_str())
+                .ok();
             let known = known.filter(|resource| seen.insert(resource.clone()));
-            let current = known.map(|resource| self.image.configs(&resource)).unwrap_or_default();
-            let others = current.into_keys().filter(|name| !named.contains(name.as_str())).map(|name| {
-                AlterableConfig::default()
-                    .with_name(StrBytes::from_string(name))
-                    .with_config_operation(DELETE)
-            });
+            let current = known
+                .map(|resource| self.image.configs(&resource))
+                .unwrap_or_default();
+            let others = current
+                .into_keys()
+                .filter(|name| !named.contains(name.as_str()))
+                .map(|name| {
+                    AlterableConfig::default()
+                        .with_name(StrBytes::from_string(name))
+                        .with_config_operation(DELETE)
+                });
             let set = asked.configs.iter().map(|config| {
                 AlterableConfig::default()
                     .with_name(config.name.clone())
@@ -136,9 +159,14 @@ impl Controller {
         }
         self.check_configs(&resource, &current, &next)?;
         limits::check_config_count(current.len(), next.len())?;
-        self.image.check_settings(configs_bytes(&resource, &current), configs_bytes(&resource, &next))?;
+        self.image.check_settings(
+            configs_bytes(&resource, &current),
+            configs_bytes(&resource, &next),
+        )?;
         let names: SortedSet<&String> = current.keys().chain(next.keys()).collect();
-        let changed = names.into_iter().filter(|name| current.get(name.as_str()) != next.get(name.as_str()));
+        let changed = names
+            .into_iter()
+            .filter(|name| current.get(name.as_str()) != next.get(name.as_str()));
         let records = changed.map(|name| MetadataRecord::Config {
             resource: resource.clone(),
             name: name.clone(),
@@ -156,7 +184,11 @@ impl Controller {
         current: Option<&String>,
     ) -> Result<Option<String>, Refusal> {
         let name = asked.name.as_str();
-        let value = asked.value.as_ref().map(StrBytes::as_str).unwrap_or_default();
+        let value = asked
+            .value
+            .as_ref()
+            .map(StrBytes::as_str)
+            .unwrap_or_default();
         limits::check_value(value)?;
         let known = self.config_kind(resource, name);
         let word = match asked.config_operation {
@@ -179,12 +211,20 @@ impl Controller {
         };
         let before = current.cloned().or(default).unwrap_or_default();
         let parts = |list: &str| -> Vec<String> {
-            list.split(',').map(str::trim).filter(|part| !part.is_empty()).map(str::to_owned).collect()
+            list.split(',')
+                .map(str::trim)
+                .filter(|part| !part.is_empty())
+                .map(str::to_owned)
+                .collect()
         };
         let mut list = parts(&before);
         if asked.config_operation == APPEND {
             let mut known: SortedSet<String> = list.iter().cloned().collect();
-            list.extend(parts(value).into_iter().filter(|part| known.insert(part.clone())));
+            list.extend(
+                parts(value)
+                    .into_iter()
+                    .filter(|part| known.insert(part.clone())),
+            );
         } else {
             let gone: SortedSet<String> = parts(value).into_iter().collect();
             list.retain(|part| !gone.contains(part));
@@ -213,8 +253,12 @@ impl Controller {
             Resource::Topic(topic) => {
                 check_topic_configs(&self.config, next)
                     .map_err(|error| (ErrorCode::InvalidConfig, error.to_string()))?;
-                let unknown =
-                    || (ErrorCode::UnknownTopicOrPartition, format!("The topic '{topic}' does not exist."));
+                let unknown = || {
+                    (
+                        ErrorCode::UnknownTopicOrPartition,
+                        format!("The topic '{topic}' does not exist."),
+                    )
+                };
                 self.image.topic_id(topic).map(drop).ok_or_else(unknown)
             }
             Resource::Broker(id) => {
@@ -263,19 +307,28 @@ impl Controller {
         check_request(asked)?;
         let name = asked.resource_name.as_str();
         if name.is_empty() {
-            return Err((ErrorCode::InvalidRequest, "Node id must be an integer, but it is: ".to_owned()));
+            return Err((
+                ErrorCode::InvalidRequest,
+                "Node id must be an integer, but it is: ".to_owned(),
+            ));
         }
         let broker = self.resource_of(Resource::BROKER, name)?;
         match asked.configs.first() {
             None => Ok((broker, Vec::new())),
             Some(logger) if [APPEND, SUBTRACT].contains(&logger.config_operation) => {
-                let operation = if logger.config_operation == APPEND { "APPEND" } else { "SUBTRACT" };
-                let message = format!("{operation} operation is not allowed for the BROKER_LOGGER resource");
+                let operation = if logger.config_operation == APPEND {
+                    "APPEND"
+                } else {
+                    "SUBTRACT"
+                };
+                let message =
+                    format!("{operation} operation is not allowed for the BROKER_LOGGER resource");
                 Err((ErrorCode::InvalidRequest, message))
             }
-            Some(logger) => {
-                Err((ErrorCode::InvalidConfig, format!("Logger {} does not exist!", logger.name.as_str())))
-            }
+            Some(logger) => Err((
+                ErrorCode::InvalidConfig,
+                format!("Logger {} does not exist!", logger.name.as_str()),
+            )),
         }
     }
 
@@ -316,11 +369,21 @@ impl Controller {
 
 /// The error of a request that is invalid for any resource.
 fn check_request(asked: &AlterConfigsResource) -> Result<(), Refusal> {
-    let names: SortedSet<&str> = asked.configs.iter().map(|config| config.name.as_str()).collect();
+    let names: SortedSet<&str> = asked
+        .configs
+        .iter()
+        .map(|config| config.name.as_str())
+        .collect();
     if names.len() != asked.configs.len() {
-        return Err((ErrorCode::InvalidRequest, "Error due to duplicate config keys".to_owned()));
+        return Err((
+            ErrorCode::InvalidRequest,
+            "Error due to duplicate config keys".to_owned(),
+        ));
     }
-    let without = asked.configs.iter().filter(|c| c.config_operation != DELETE && c.value.is_none());
+    let without = asked
+        .configs
+        .iter()
+        .filter(|c| c.config_operation != DELETE && c.value.is_none());
     let without: Vec<&str> = without.map(|config| config.name.as_str()).collect();
     match without.is_empty() {
         true => Ok(()),

@@ -40,12 +40,20 @@ impl CredentialRecord {
     pub fn encode(&self) -> Bytes {
         let mut w = Writer::default();
         w.varint(FRAME_VERSION);
-        w.varint(if matches!(self.change, Some(Change::Set(_))) { SET } else { REMOVE });
+        w.varint(if matches!(self.change, Some(Change::Set(_))) {
+            SET
+        } else {
+            REMOVE
+        });
         w.varint(0);
         w.string(&self.user);
         w.i8(self.mechanism.code());
         match &self.change {
-            Some(Change::Set(Credential { salt, iterations, keys })) => {
+            Some(Change::Set(Credential {
+                salt,
+                iterations,
+                keys,
+            })) => {
                 for bytes in [salt, keys.stored_key.expose(), keys.server_key.expose()] {
                     w.array(bytes, |w, byte| w.i8(byte.cast_signed()));
                 }
@@ -60,19 +68,37 @@ impl CredentialRecord {
 
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, Malformed> {
         let mut r = Reader::new(bytes);
-        let (FRAME_VERSION, kind @ (SET | REMOVE), 0) = (r.varint()?, r.varint()?, r.varint()?) else {
+        let (FRAME_VERSION, kind @ (SET | REMOVE), 0) = (r.varint()?, r.varint()?, r.varint()?)
+        else {
             return Err(Malformed);
         };
-        let (user, mechanism) = (r.string()?, ScramMechanism::from_code(r.i8()?).ok_or(Malformed)?);
+        let (user, mechanism) = (
+            r.string()?,
+            ScramMechanism::from_code(r.i8()?).ok_or(Malformed)?,
+        );
         let change = if kind == SET {
             let mut bytes = || r.array(|r| r.i8().map(i8::cast_unsigned));
             let salt = bytes()?;
-            let keys = Keys { stored_key: Secret::new(bytes()?), server_key: Secret::new(bytes()?) };
-            Some(Change::Set(Credential { salt, iterations: r.i32()?.cast_unsigned(), keys }))
+            let keys = Keys {
+                stored_key: Secret::new(bytes()?),
+                server_key: Secret::new(bytes()?),
+            };
+            Some(Change::Set(Credential {
+                salt,
+                iterations: r.i32()?.cast_unsigned(),
+                keys,
+            }))
         } else {
-            r.tagged()?.iter().any(|(tag, _)| *tag == CONFIGURED_TAG).then_some(Change::Deleted)
+            r.tagged()?
+                .iter()
+                .any(|(tag, _)| *tag == CONFIGURED_TAG)
+                .then_some(Change::Deleted)
         };
-        Ok(Self { user, mechanism, change })
+        Ok(Self {
+            user,
+            mechanism,
+            change,
+        })
     }
 
     /// About the size that this record leaves in a snapshot.
@@ -91,15 +117,32 @@ mod tests {
 
     #[test]
     fn the_records_have_kafkas_bytes() {
-        let keys = Keys { stored_key: Secret::new([200]), server_key: Secret::new([8, 9]) };
-        let set = Change::Set(Credential { salt: vec![7], iterations: 4096, keys });
+        let keys = Keys {
+            stored_key: Secret::new([200]),
+            server_key: Secret::new([8, 9]),
+        };
+        let set = Change::Set(Credential {
+            salt: vec![7],
+            iterations: 4096,
+            keys,
+        });
         let cases: [(_, &[u8]); 3] = [
-            (Some(set), &[1, 11, 0, 2, b'u', 2, 2, 7, 2, 200, 3, 8, 9, 0, 0, 16, 0, 0]),
+            (
+                Some(set),
+                &[1, 11, 0, 2, b'u', 2, 2, 7, 2, 200, 3, 8, 9, 0, 0, 16, 0, 0],
+            ),
             (None, &[1, 22, 0, 2, b'u', 2, 0]),
-            (Some(Change::Deleted), &[1, 22, 0, 2, b'u', 2, 1, 0x90, 0x4e, 0]),
+            (
+                Some(Change::Deleted),
+                &[1, 22, 0, 2, b'u', 2, 1, 0x90, 0x4e, 0],
+            ),
         ];
         for (change, bytes) in cases {
-            let record = CredentialRecord { user: "u".into(), mechanism: ScramMechanism::Sha512, change };
+            let record = CredentialRecord {
+                user: "u".into(),
+                mechanism: ScramMechanism::Sha512,
+                change,
+            };
             assert_eq!(record.encode(), bytes);
             assert!(!format!("{record:?}").contains("200"), "a key is printed");
             assert_eq!(CredentialRecord::decode(bytes), Ok(record));

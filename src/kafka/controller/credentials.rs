@@ -30,14 +30,23 @@ impl Controller {
         request: &AlterUserScramCredentialsRequest,
         users: &ConfiguredUsers,
     ) -> (Vec<CredentialRecord>, AlterUserScramCredentialsResponse) {
-        let deletions = request.deletions.iter().map(|one| (&one.name, one.mechanism, None));
-        let upsertions = request.upsertions.iter().map(|one| (&one.name, one.mechanism, Some(one)));
+        let deletions = request
+            .deletions
+            .iter()
+            .map(|one| (&one.name, one.mechanism, None));
+        let upsertions = request
+            .upsertions
+            .iter()
+            .map(|one| (&one.name, one.mechanism, Some(one)));
         let mut planned: Vec<(&StrBytes, Result<CredentialRecord, Refusal>)> = Vec::new();
         let mut positions = SortedMap::new();
         for (name, mechanism, upsertion) in deletions.chain(upsertions) {
             let position = *positions.entry(name.as_str()).or_insert(planned.len());
             match planned.get_mut(position) {
-                None => planned.push((name, self.plan_credential(name, mechanism, upsertion, users))),
+                None => planned.push((
+                    name,
+                    self.plan_credential(name, mechanism, upsertion, users),
+                )),
                 Some((_, earlier @ Ok(_))) => {
                     let message = "A user credential cannot be altered twice in the same request";
                     *earlier = Err((ErrorCode::DuplicateResource, message.to_owned()));
@@ -52,19 +61,30 @@ impl Controller {
             match record.and_then(|record| self.apply_credential(record, users, &mut count)) {
                 Ok(record) => records.push(record),
                 Err((error, message)) => {
-                    (result.error_code, result.error_message) = (error.code(), Some(message.into()));
+                    (result.error_code, result.error_message) =
+                        (error.code(), Some(message.into()));
                 }
             }
             results.push(result);
         }
-        (records, AlterUserScramCredentialsResponse::default().with_results(results))
+        (
+            records,
+            AlterUserScramCredentialsResponse::default().with_results(results),
+        )
     }
 
     /// Returns records that undo stored changes, so that only the configured users remain. Call it until there are none.
     pub fn reset_credentials(&mut self) -> Vec<CredentialRecord> {
         let stored = self.image.credential_records().take(RESET_RECORDS_MAX);
-        let records: Vec<_> = stored.map(|record| CredentialRecord { change: None, ..record }).collect();
-        records.iter().for_each(|record| self.image.replay_credential(record));
+        let records: Vec<_> = stored
+            .map(|record| CredentialRecord {
+                change: None,
+                ..record
+            })
+            .collect();
+        records
+            .iter()
+            .for_each(|record| self.image.replay_credential(record));
         records
     }
 
@@ -77,23 +97,36 @@ impl Controller {
         users: &ConfiguredUsers,
     ) -> Result<CredentialRecord, Refusal> {
         if name.is_empty() {
-            return Err((ErrorCode::UnacceptableCredential, "Username must not be empty".to_owned()));
+            return Err((
+                ErrorCode::UnacceptableCredential,
+                "Username must not be empty".to_owned(),
+            ));
         }
         let Some(mechanism) = ScramMechanism::from_code(mechanism) else {
-            return Err((ErrorCode::UnsupportedSaslMechanism, "Unknown SCRAM mechanism".to_owned()));
+            return Err((
+                ErrorCode::UnsupportedSaslMechanism,
+                "Unknown SCRAM mechanism".to_owned(),
+            ));
         };
         let change = match upsertion {
             Some(upsertion) => Some(Change::Set(
                 credential_of(mechanism, upsertion)
                     .map_err(|why| (ErrorCode::UnacceptableCredential, why))?,
             )),
-            None if users.iterations(self.image.credentials(), name, mechanism).is_none() => {
+            None if users
+                .iterations(self.image.credentials(), name, mechanism)
+                .is_none() =>
+            {
                 let message = "Attempt to delete a user credential that does not exist";
                 return Err((ErrorCode::ResourceNotFound, message.to_owned()));
             }
             None => users.contains(name).then_some(Change::Deleted),
         };
-        Ok(CredentialRecord { user: name.to_owned(), mechanism, change })
+        Ok(CredentialRecord {
+            user: name.to_owned(),
+            mechanism,
+            change,
+        })
     }
 
     /// Replays a record if the limits allow it. `count` is the number of users with credentials.
@@ -105,9 +138,15 @@ impl Controller {
     ) -> Result<CredentialRecord, Refusal> {
         let existed = users.has_credential(self.image.credentials(), &record.user);
         if !existed && *count >= USERS_MAX {
-            return Err((ErrorCode::PolicyViolation, format!("The limit of {USERS_MAX} users is reached")));
+            return Err((
+                ErrorCode::PolicyViolation,
+                format!("The limit of {USERS_MAX} users is reached"),
+            ));
         }
-        if users.iterations(self.image.credentials(), &record.user, record.mechanism).is_none() {
+        if users
+            .iterations(self.image.credentials(), &record.user, record.mechanism)
+            .is_none()
+        {
             self.image.check_settings(0, record.stored_bytes())?;
         }
         self.image.replay_credential(&record);
@@ -117,7 +156,10 @@ impl Controller {
     }
 }
 
-fn credential_of(mechanism: ScramMechanism, asked: &ScramCredentialUpsertion) -> Result<Credential, String> {
+fn credential_of(
+    mechanism: ScramMechanism,
+    asked: &ScramCredentialUpsertion,
+) -> Result<Credential, String> {
     let iterations = u32::try_from(asked.iterations).unwrap_or(0);
     if iterations < ITERATIONS_MIN {
         Err("Too few iterations".to_owned())
@@ -131,7 +173,11 @@ fn credential_of(mechanism: ScramMechanism, asked: &ScramCredentialUpsertion) ->
         Err(format!("A salt has at most {SALT_BYTES_MAX} bytes"))
     } else {
         let keys = mechanism.keys(&Secret::new(&asked.salted_password[..]));
-        Ok(Credential { salt: asked.salt.to_vec(), iterations, keys })
+        Ok(Credential {
+            salt: asked.salt.to_vec(),
+            iterations,
+            keys,
+        })
     }
 }
 
@@ -146,16 +192,29 @@ mod tests {
     use crate::{Changes, LogRecord, MetadataImage};
 
     fn controller() -> Controller {
-        Controller::new(&BrokerConfig::new(Profile::Lab, BrokerId(1), vec![BrokerId(1)]), Rng::new(1))
+        Controller::new(
+            &BrokerConfig::new(Profile::Lab, BrokerId(1), vec![BrokerId(1)]),
+            Rng::new(1),
+        )
     }
 
     fn users() -> ConfiguredUsers {
-        ConfiguredUsers::new([("app".to_owned(), Secret::new("secret"))], Secret::default())
+        ConfiguredUsers::new(
+            [("app".to_owned(), Secret::new("secret"))],
+            Secret::default(),
+        )
     }
 
     /// Changes credentials for SCRAM-SHA-256, and returns the error codes.
-    fn alter(controller: &mut Controller, deleted: &[&'static str], set: &[&'static str]) -> Vec<i16> {
-        let deletion = |name: &&'static str| ScramCredentialDeletion { name: (*name).into(), mechanism: 1 };
+    fn alter(
+        controller: &mut Controller,
+        deleted: &[&'static str],
+        set: &[&'static str],
+    ) -> Vec<i16> {
+        let deletion = |name: &&'static str| ScramCredentialDeletion {
+            name: (*name).into(),
+            mechanism: 1,
+        };
         let upsertion = |name: &&'static str| ScramCredentialUpsertion {
             name: (*name).into(),
             mechanism: 1,
@@ -167,7 +226,13 @@ mod tests {
             deletions: deleted.iter().map(deletion).collect(),
             upsertions: set.iter().map(upsertion).collect(),
         };
-        controller.alter_credentials(&request, &users()).1.results.iter().map(|one| one.error_code).collect()
+        controller
+            .alter_credentials(&request, &users())
+            .1
+            .results
+            .iter()
+            .map(|one| one.error_code)
+            .collect()
     }
 
     fn iterations(controller: &Controller, name: &str) -> [Option<u32>; 2] {
@@ -182,7 +247,10 @@ mod tests {
         assert_eq!(iterations(controller, "app"), [Some(5000), Some(4096)]);
         assert_eq!(alter(controller, &["app"], &[]), [0]);
         assert_eq!(iterations(controller, "app"), [None, Some(4096)]);
-        assert_eq!(alter(controller, &["app"], &[]), [ErrorCode::ResourceNotFound.code()]);
+        assert_eq!(
+            alter(controller, &["app"], &[]),
+            [ErrorCode::ResourceNotFound.code()]
+        );
         assert_eq!(controller.reset_credentials().len(), 2);
         assert_eq!(
             (iterations(controller, "app"), iterations(controller, "ann")),
@@ -198,9 +266,14 @@ mod tests {
         alter(controller, &["app", "bob"], &[]);
         let mut image = MetadataImage::default();
         for record in controller.image.log_records() {
-            LogRecord::decode(&record.encode()).unwrap().replay(&mut image, &mut Changes::default());
+            LogRecord::decode(&record.encode())
+                .unwrap()
+                .replay(&mut image, &mut Changes::default());
         }
         assert_eq!(image, controller.image);
-        assert_eq!(image.credentials().keys().collect::<Vec<_>>(), ["ann", "app"]);
+        assert_eq!(
+            image.credentials().keys().collect::<Vec<_>>(),
+            ["ann", "app"]
+        );
     }
 }

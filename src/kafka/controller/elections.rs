@@ -25,21 +25,35 @@ impl Controller {
             UNCLEAN => Election::Unclean,
             _ => {
                 let message = "Unknown election type";
-                let refusal =
-                    request.refuse(newest_version(ApiKey::ElectLeaders), ErrorCode::InvalidRequest, message);
-                return Decision { response: Some(refusal.into()), ..decision };
+                let refusal = request.refuse(
+                    newest_version(ApiKey::ElectLeaders),
+                    ErrorCode::InvalidRequest,
+                    message,
+                );
+                return Decision {
+                    response: Some(refusal.into()),
+                    ..decision
+                };
             }
         };
         let asked: Vec<(TopicName, Vec<i32>)> = match &request.topic_partitions {
             Some(topics) => topics
                 .iter()
-                .map(|topic| (TopicName::from(topic.topic.as_str()), topic.partitions.clone()))
+                .map(|topic| {
+                    (
+                        TopicName::from(topic.topic.as_str()),
+                        topic.partitions.clone(),
+                    )
+                })
                 .collect(),
             None => self
                 .image
                 .topics()
                 .map(|(_, topic)| {
-                    (topic.name.clone(), topic.partitions.keys().map(|index| index.0).collect())
+                    (
+                        topic.name.clone(),
+                        topic.partitions.keys().map(|index| index.0).collect(),
+                    )
                 })
                 .collect(),
         };
@@ -47,8 +61,11 @@ impl Controller {
         for (topic, partitions) in asked {
             let mut told = Vec::new();
             for index in partitions {
-                let error = self.elect_one(&topic, PartitionIndex(index), election, &mut decision).err();
-                if request.topic_partitions.is_none() && error == Some(ErrorCode::ElectionNotNeeded) {
+                let error = self
+                    .elect_one(&topic, PartitionIndex(index), election, &mut decision)
+                    .err();
+                if request.topic_partitions.is_none() && error == Some(ErrorCode::ElectionNotNeeded)
+                {
                     continue;
                 }
                 let message = error.map(|error| StrBytes::from_static_str(why(error)));
@@ -61,7 +78,11 @@ impl Controller {
             }
             if !told.is_empty() || request.topic_partitions.is_some() {
                 let name = messages::TopicName(StrBytes::from_string(topic.to_string()));
-                results.push(ReplicaElectionResult::default().with_topic(name).with_partition_result(told));
+                results.push(
+                    ReplicaElectionResult::default()
+                        .with_topic(name)
+                        .with_partition_result(told),
+                );
             }
         }
         let response = ElectLeadersResponse::default().with_replica_election_results(results);
@@ -76,8 +97,14 @@ impl Controller {
         election: Election,
         decision: &mut Decision,
     ) -> Result<(), ErrorCode> {
-        let (id, found) = self.image.topic_named(topic).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-        let state = found.partitions.get(&partition).ok_or(ErrorCode::UnknownTopicOrPartition)?;
+        let (id, found) = self
+            .image
+            .topic_named(topic)
+            .ok_or(ErrorCode::UnknownTopicOrPartition)?;
+        let state = found
+            .partitions
+            .get(&partition)
+            .ok_or(ErrorCode::UnknownTopicOrPartition)?;
         let needed = match election {
             Election::Preferred => !led_by_preferred(state),
             Election::Unclean | Election::Online => state.leader.is_none(),
@@ -103,18 +130,24 @@ impl Controller {
         let allowed = self.config.leader_imbalance_per_broker_percentage();
         let mut excess: SortedMap<BrokerId, i64> = SortedMap::new();
         for (.., state) in self.image.partitions() {
-            let Some(first) = state.replicas.first() else { continue };
-            *excess.entry(*first).or_default() += 100 * i64::from(!led_by_preferred(state)) - allowed;
+            let Some(first) = state.replicas.first() else {
+                continue;
+            };
+            *excess.entry(*first).or_default() +=
+                100 * i64::from(!led_by_preferred(state)) - allowed;
         }
         let acceptable = |id: BrokerId| self.image.is_active(id);
         let concerned = |state: &PartitionState| {
             let may = |first: &BrokerId| {
                 excess.get(first) > Some(&0) && state.isr.contains(first) && acceptable(*first)
             };
-            state.replicas.first().is_some_and(may) && state.leader.is_some() && !led_by_preferred(state)
+            state.replicas.first().is_some_and(may)
+                && state.leader.is_some()
+                && !led_by_preferred(state)
         };
-        let changes: Vec<MetadataRecord> =
-            self.changes(concerned, &acceptable, |change| change.elect(Election::Preferred));
+        let changes: Vec<MetadataRecord> = self.changes(concerned, &acceptable, |change| {
+            change.elect(Election::Preferred)
+        });
         self.decide_all(changes, decision);
     }
 }

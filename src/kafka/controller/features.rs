@@ -33,16 +33,40 @@ pub struct Feature {
 
 /// All features, by name. Metadata version 27 is `IBP_4_1_IV1`, that of Kafka 4.1.
 pub const FEATURES: [Feature; 5] = [
-    Feature { name: ELR_FEATURE, min: 0, max: 1 },
-    Feature { name: GROUP_VERSION, min: 0, max: 1 },
-    Feature { name: METADATA_VERSION, min: 7, max: 27 },
-    Feature { name: SHARE_VERSION, min: 0, max: 2 },
-    Feature { name: TRANSACTION_VERSION, min: 0, max: 2 },
+    Feature {
+        name: ELR_FEATURE,
+        min: 0,
+        max: 1,
+    },
+    Feature {
+        name: GROUP_VERSION,
+        min: 0,
+        max: 1,
+    },
+    Feature {
+        name: METADATA_VERSION,
+        min: 7,
+        max: 27,
+    },
+    Feature {
+        name: SHARE_VERSION,
+        min: 0,
+        max: 2,
+    },
+    Feature {
+        name: TRANSACTION_VERSION,
+        min: 0,
+        max: 2,
+    },
 ];
 
 /// Voters that join and leave (KIP-853). The metadata log has no FeatureLevelRecord for it: every cluster supports it
 /// from its first broker on, and the VotersRecord in the log shows that it is in force.
-pub const KRAFT_FEATURE: Feature = Feature { name: "kraft.version", min: 0, max: 1 };
+pub const KRAFT_FEATURE: Feature = Feature {
+    name: "kraft.version",
+    min: 0,
+    max: 1,
+};
 
 /// `UpgradeType`.
 const UPGRADE: i8 = 1;
@@ -60,7 +84,13 @@ impl Controller {
         for Feature { name, max, .. } in FEATURES {
             let was_set = self.image.has_feature_level(name) || (name == ELR_FEATURE && had_elr);
             if !was_set {
-                self.decide(MetadataRecord::FeatureLevel { name: name.to_owned(), level: max }, decision);
+                self.decide(
+                    MetadataRecord::FeatureLevel {
+                        name: name.to_owned(),
+                        level: max,
+                    },
+                    decision,
+                );
             }
         }
     }
@@ -68,7 +98,10 @@ impl Controller {
     /// Changes feature levels, all or none.
     pub fn update_features(&mut self, request: &UpdateFeaturesRequest) -> Decision {
         let mut decision = Decision::default();
-        let failed = request.feature_updates.iter().find_map(|asked| self.feature_error(asked));
+        let failed = request
+            .feature_updates
+            .iter()
+            .find_map(|asked| self.feature_error(asked));
         let response = match failed {
             Some((code, message)) => {
                 let message = format!(
@@ -84,7 +117,9 @@ impl Controller {
                         .with_feature(asked.feature.clone())
                         .with_error_message(None)
                 });
-                UpdateFeaturesResponse::default().with_error_message(None).with_results(results.collect())
+                UpdateFeaturesResponse::default()
+                    .with_error_message(None)
+                    .with_results(results.collect())
             }
         };
         if response.error_code == 0 && !request.validate_only {
@@ -107,7 +142,9 @@ impl Controller {
             return if same {
                 None
             } else {
-                refused(format!("Invalid update version {level} for feature {name}."))
+                refused(format!(
+                    "Invalid update version {level} for feature {name}."
+                ))
             };
         }
         let Some(feature) = FEATURES.iter().find(|feature| feature.name == name) else {

@@ -3,7 +3,9 @@
 
 use tabmq_base::config::InternalTopic;
 use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::types::{BrokerEpoch, BrokerId, PartitionIndex, ProducerId, TopicId, TopicName, Uuid};
+use tabmq_base::types::{
+    BrokerEpoch, BrokerId, PartitionIndex, ProducerId, TopicId, TopicName, Uuid,
+};
 use tabmq_sasl::users;
 
 use super::credential_record::CredentialRecord;
@@ -95,7 +97,9 @@ pub(super) fn setting_bytes(owner_bytes: usize, name: &str, value: &str) -> usiz
 /// The `setting_bytes` of a resource's configs.
 pub(super) fn configs_bytes(resource: &Resource, configs: &SortedMap<String, String>) -> usize {
     let owner_bytes = resource.name().len();
-    configs.iter().fold(0, |sum, (name, value)| sum.saturating_add(setting_bytes(owner_bytes, name, value)))
+    configs.iter().fold(0, |sum, (name, value)| {
+        sum.saturating_add(setting_bytes(owner_bytes, name, value))
+    })
 }
 
 /// Two topic names collide if they differ only in `.` and `_`, because Kafka's metrics have the same name for both.
@@ -131,7 +135,15 @@ impl MetadataImage {
     /// Replays one record.
     pub fn replay(&mut self, record: &MetadataRecord, changes: &mut Changes) {
         match record {
-            MetadataRecord::RegisterBroker { id, incarnation, epoch, host, port, rack, fenced } => {
+            MetadataRecord::RegisterBroker {
+                id,
+                incarnation,
+                epoch,
+                host,
+                port,
+                rack,
+                fenced,
+            } => {
                 let registration = BrokerRegistration {
                     incarnation: *incarnation,
                     epoch: *epoch,
@@ -144,7 +156,12 @@ impl MetadataImage {
                 self.brokers.insert(*id, registration);
                 changes.brokers = true;
             }
-            MetadataRecord::BrokerRegistrationChange { id, fenced, in_controlled_shutdown, .. } => {
+            MetadataRecord::BrokerRegistrationChange {
+                id,
+                fenced,
+                in_controlled_shutdown,
+                ..
+            } => {
                 if let Some(broker) = self.brokers.get_mut(id) {
                     broker.fenced = fenced.unwrap_or(broker.fenced);
                     broker.in_controlled_shutdown |= in_controlled_shutdown;
@@ -152,26 +169,42 @@ impl MetadataImage {
                 }
             }
             MetadataRecord::Topic { name, id } => {
-                self.topics.insert(*id, Topic { name: name.clone(), partitions: SortedMap::new() });
+                self.topics.insert(
+                    *id,
+                    Topic {
+                        name: name.clone(),
+                        partitions: SortedMap::new(),
+                    },
+                );
                 self.ids.insert(name.clone(), *id);
                 self.collisions.insert(collision_key(name), name.clone());
                 self.sizes.topics += usize::from(has_limit(name));
             }
-            MetadataRecord::Partition { topic, partition, state } => {
+            MetadataRecord::Partition {
+                topic,
+                partition,
+                state,
+            } => {
                 if let Some(topic_state) = self.topics.get_mut(topic) {
                     let before = topic_state.partitions.insert(*partition, state.clone());
                     let before = before.map_or(0, |before| before.replicas.len());
-                    self.sizes.replicas_changed(&topic_state.name, before, state.replicas.len());
+                    self.sizes
+                        .replicas_changed(&topic_state.name, before, state.replicas.len());
                     changes.partitions.insert((*topic, *partition));
                 }
             }
-            MetadataRecord::PartitionChange { topic, partition, change } => {
+            MetadataRecord::PartitionChange {
+                topic,
+                partition,
+                change,
+            } => {
                 if let Some(Topic { name, partitions }) = self.topics.get_mut(topic)
                     && let Some(state) = partitions.get_mut(partition)
                 {
                     let before = state.replicas.len();
                     state.apply(change);
-                    self.sizes.replicas_changed(name, before, state.replicas.len());
+                    self.sizes
+                        .replicas_changed(name, before, state.replicas.len());
                     changes.partitions.insert((*topic, *partition));
                 }
             }
@@ -188,10 +221,14 @@ impl MetadataImage {
                 self.disabled_features.remove(name);
             }
             MetadataRecord::RemoveTopic { id } => self.remove_topic(*id, changes),
-            MetadataRecord::Config { resource, name, value } => {
-                self.replay_config(resource, name, value, changes)
+            MetadataRecord::Config {
+                resource,
+                name,
+                value,
+            } => self.replay_config(resource, name, value, changes),
+            MetadataRecord::ClientQuota { entity, key, value } => {
+                self.replay_quota(entity, key, *value)
             }
-            MetadataRecord::ClientQuota { entity, key, value } => self.replay_quota(entity, key, *value),
             MetadataRecord::ProducerIds { next, .. } => self.next_producer_id = *next,
             MetadataRecord::NoOp => {}
         }
@@ -199,7 +236,11 @@ impl MetadataImage {
 
     /// Replays a record of SCRAM credentials.
     pub fn replay_credential(&mut self, record: &CredentialRecord) {
-        let CredentialRecord { user, mechanism, change } = record;
+        let CredentialRecord {
+            user,
+            mechanism,
+            change,
+        } = record;
         let own = self.credentials.entry(user.clone()).or_default();
         let before = match change {
             Some(change) => own.insert(*mechanism, change.clone()),
@@ -208,12 +249,19 @@ impl MetadataImage {
         if own.is_empty() {
             self.credentials.remove(user);
         }
-        let before = CredentialRecord { user: user.clone(), mechanism: *mechanism, change: before };
-        self.sizes.settings_bytes = self.sizes.settings_bytes + record.stored_bytes() - before.stored_bytes();
+        let before = CredentialRecord {
+            user: user.clone(),
+            mechanism: *mechanism,
+            change: before,
+        };
+        self.sizes.settings_bytes =
+            self.sizes.settings_bytes + record.stored_bytes() - before.stored_bytes();
     }
 
     fn remove_topic(&mut self, id: TopicId, changes: &mut Changes) {
-        let Some(topic) = self.topics.remove(&id) else { return };
+        let Some(topic) = self.topics.remove(&id) else {
+            return;
+        };
         self.ids.remove(&topic.name);
         self.collisions.remove(&collision_key(&topic.name));
         let resource = Resource::Topic(topic.name.clone());
@@ -222,7 +270,11 @@ impl MetadataImage {
         self.sizes.topics -= usize::from(has_limit(&topic.name));
         self.sizes.replicas_changed(
             &topic.name,
-            topic.partitions.values().map(|state| state.replicas.len()).sum(),
+            topic
+                .partitions
+                .values()
+                .map(|state| state.replicas.len())
+                .sum(),
             0,
         );
         changes.remove_topic(id, topic);
@@ -257,8 +309,9 @@ impl MetadataImage {
             Some(value) => configs.insert(name.to_owned(), value.clone()),
             None => configs.remove(name),
         };
-        let bytes =
-            |value: Option<&str>| value.map_or(0, |value| setting_bytes(resource.name().len(), name, value));
+        let bytes = |value: Option<&str>| {
+            value.map_or(0, |value| setting_bytes(resource.name().len(), name, value))
+        };
         self.sizes.settings_bytes =
             self.sizes.settings_bytes + bytes(value.as_deref()) - bytes(before.as_deref());
         if configs.is_empty() {
@@ -269,7 +322,9 @@ impl MetadataImage {
             && let Some(id) = self.ids.get(name)
             && let Some(topic) = self.topics.get(id)
         {
-            changes.partitions.extend(topic.partitions.keys().map(|partition| (*id, *partition)));
+            changes
+                .partitions
+                .extend(topic.partitions.keys().map(|partition| (*id, *partition)));
         }
     }
 
@@ -299,7 +354,9 @@ impl MetadataImage {
 
     /// True if `id` is a registered broker that may lead.
     pub fn is_active(&self, id: BrokerId) -> bool {
-        self.brokers.get(&id).is_some_and(BrokerRegistration::is_active)
+        self.brokers
+            .get(&id)
+            .is_some_and(BrokerRegistration::is_active)
     }
 
     /// All topics.
@@ -329,9 +386,14 @@ impl MetadataImage {
     }
 
     /// All partitions.
-    pub fn partitions(&self) -> impl Iterator<Item = (TopicId, &Topic, PartitionIndex, &PartitionState)> {
+    pub fn partitions(
+        &self,
+    ) -> impl Iterator<Item = (TopicId, &Topic, PartitionIndex, &PartitionState)> {
         self.topics.iter().flat_map(|(id, topic)| {
-            topic.partitions.iter().map(move |(partition, state)| (*id, topic, *partition, state))
+            topic
+                .partitions
+                .iter()
+                .map(move |(partition, state)| (*id, topic, *partition, state))
         })
     }
 

@@ -117,18 +117,37 @@ impl Controller {
         self.sessions = image
             .brokers()
             .filter(|(_, broker)| !broker.fenced)
-            .map(|(id, _)| (id, Session { ends_at: now + timeout, heard: false }))
+            .map(|(id, _)| {
+                (
+                    id,
+                    Session {
+                        ends_at: now + timeout,
+                        heard: false,
+                    },
+                )
+            })
             .collect();
         self.recoveries = image
             .partitions()
             .filter(|(.., state)| state.needs_recovery())
-            .map(|(topic_id, _, partition, _)| (LogId { topic_id, partition }, Recovery::default()))
+            .map(|(topic_id, _, partition, _)| {
+                (
+                    LogId {
+                        topic_id,
+                        partition,
+                    },
+                    Recovery::default(),
+                )
+            })
             .collect();
         self.begins = true;
         // The previous controller may have ended after it changed configs, but before it applied them to the topics.
         self.follows_configs = !image.is_empty();
         self.image = image;
-        self.balance_at = self.config.auto_leader_rebalance_enable().then(|| now + self.balance_interval());
+        self.balance_at = self
+            .config
+            .auto_leader_rebalance_enable()
+            .then(|| now + self.balance_interval());
     }
 
     /// Stops being the active controller, and forgets decisions that are not committed.
@@ -152,7 +171,9 @@ impl Controller {
     /// Lets all sessions begin again at `at`.
     pub fn renew_sessions(&mut self, at: Instant) {
         let ends_at = at + self.config.broker_session_timeout();
-        self.sessions.values_mut().for_each(|session| session.ends_at = ends_at);
+        self.sessions
+            .values_mut()
+            .for_each(|session| session.ends_at = ends_at);
     }
 
     /// Applies changed configs of this broker.
@@ -173,8 +194,14 @@ impl Controller {
             self.begin_features(&mut decision);
         }
         if std::mem::take(&mut self.follows_configs) {
-            let topics: Vec<TopicName> = self.image.topics().map(|(_, topic)| topic.name.clone()).collect();
-            topics.iter().for_each(|topic| self.follow_configs(topic, &mut decision));
+            let topics: Vec<TopicName> = self
+                .image
+                .topics()
+                .map(|(_, topic)| topic.name.clone())
+                .collect();
+            topics
+                .iter()
+                .for_each(|topic| self.follow_configs(topic, &mut decision));
         }
         self.fence_silent(now - self.image.session_grace(), &mut decision);
         self.recover_partitions(now, &mut decision);
@@ -194,7 +221,11 @@ impl Controller {
     }
 
     fn balance_interval(&self) -> Duration {
-        Duration::from_secs(self.config.leader_imbalance_check_interval_seconds().unsigned_abs())
+        Duration::from_secs(
+            self.config
+                .leader_imbalance_check_interval_seconds()
+                .unsigned_abs(),
+        )
     }
 
     /// Adds a record to a decision and replays it in the controller's image.
@@ -207,8 +238,14 @@ impl Controller {
     fn decide_election(&mut self, record: MetadataRecord, unclean: bool, decision: &mut Decision) {
         let mut changes = Changes::default();
         self.image.replay(&record, &mut changes);
-        if let MetadataRecord::PartitionChange { topic, partition, .. } = record {
-            self.track_recovery(LogId { topic_id: topic, partition });
+        if let MetadataRecord::PartitionChange {
+            topic, partition, ..
+        } = record
+        {
+            self.track_recovery(LogId {
+                topic_id: topic,
+                partition,
+            });
         }
         if let Some(event) = self.event_of(&record, &changes, unclean) {
             decision.events.push(event);
@@ -218,41 +255,75 @@ impl Controller {
 
     /// True if the record elects a leader that was neither in sync nor eligible. Call it before the record is replayed.
     fn elects_uncleanly(&self, record: &MetadataRecord) -> bool {
-        let MetadataRecord::PartitionChange { topic, partition, change } = record else { return false };
+        let MetadataRecord::PartitionChange {
+            topic,
+            partition,
+            change,
+        } = record
+        else {
+            return false;
+        };
         let state = self.image.partition(*topic, *partition);
-        let has_all = |id, state: &PartitionState| state.isr.contains(&id) || state.elr.contains(&id);
+        let has_all =
+            |id, state: &PartitionState| state.isr.contains(&id) || state.elr.contains(&id);
         let elected = change.leader.flatten().zip(state);
         // A replica that the record adds to the ISR is in sync.
-        let completes = change.adding.iter().chain(&change.removing).any(Vec::is_empty);
+        let completes = change
+            .adding
+            .iter()
+            .chain(&change.removing)
+            .any(Vec::is_empty);
         elected.is_some_and(|(id, state)| !completes && !has_all(id, state))
     }
 
     /// The events for a record that was just replayed.
-    fn event_of(&self, record: &MetadataRecord, changes: &Changes, unclean: bool) -> Option<ClusterEvent> {
+    fn event_of(
+        &self,
+        record: &MetadataRecord,
+        changes: &Changes,
+        unclean: bool,
+    ) -> Option<ClusterEvent> {
         match record {
-            MetadataRecord::RegisterBroker { id, .. } => Some(ClusterEvent::BrokerRegistered { id: *id }),
-            MetadataRecord::BrokerRegistrationChange { id, fenced: Some(true), .. } => {
-                Some(ClusterEvent::BrokerFenced { id: *id })
+            MetadataRecord::RegisterBroker { id, .. } => {
+                Some(ClusterEvent::BrokerRegistered { id: *id })
             }
-            MetadataRecord::BrokerRegistrationChange { id, fenced: Some(false), .. } => {
-                Some(ClusterEvent::BrokerUnfenced { id: *id })
+            MetadataRecord::BrokerRegistrationChange {
+                id,
+                fenced: Some(true),
+                ..
+            } => Some(ClusterEvent::BrokerFenced { id: *id }),
+            MetadataRecord::BrokerRegistrationChange {
+                id,
+                fenced: Some(false),
+                ..
+            } => Some(ClusterEvent::BrokerUnfenced { id: *id }),
+            MetadataRecord::UnregisterBroker { id, .. } => {
+                Some(ClusterEvent::BrokerUnregistered { id: *id })
             }
-            MetadataRecord::UnregisterBroker { id, .. } => Some(ClusterEvent::BrokerUnregistered { id: *id }),
             MetadataRecord::RemoveTopic { id } => {
                 let topic = changes.removed.get(id)?.name.clone();
                 Some(ClusterEvent::TopicDeleted { topic })
             }
-            MetadataRecord::Config { resource: Resource::Topic(topic), name, value } => {
+            MetadataRecord::Config {
+                resource: Resource::Topic(topic),
+                name,
+                value,
+            } => {
                 // The config records of a new topic precede its partitions, and cause no event.
-                self.image.partition(self.image.topic_id(topic)?, PartitionIndex(0))?;
+                self.image
+                    .partition(self.image.topic_id(topic)?, PartitionIndex(0))?;
                 Some(ClusterEvent::ConfigChanged {
                     topic: topic.clone(),
                     name: name.clone(),
                     value: value.clone(),
                 })
             }
-            MetadataRecord::Partition { topic, partition, .. }
-            | MetadataRecord::PartitionChange { topic, partition, .. } => {
+            MetadataRecord::Partition {
+                topic, partition, ..
+            }
+            | MetadataRecord::PartitionChange {
+                topic, partition, ..
+            } => {
                 let state = self.image.partition(*topic, *partition)?;
                 let elected = match record {
                     MetadataRecord::PartitionChange { change, .. } => change.leader.is_some(),

@@ -43,11 +43,21 @@ fn at_most(count: usize, max: usize, holder: &str, things: &str) -> Result<(), R
 
 /// Checks the number of partitions that a request creates.
 pub(super) fn check_request(partitions: usize) -> Result<(), Refusal> {
-    at_most(partitions, REQUEST_PARTITIONS_MAX, "A request", "new partitions")
+    at_most(
+        partitions,
+        REQUEST_PARTITIONS_MAX,
+        "A request",
+        "new partitions",
+    )
 }
 
 pub(super) fn check_value(value: &str) -> Result<(), Refusal> {
-    let checked = at_most(value.len(), VALUE_BYTES_MAX, "The value of a config", "bytes");
+    let checked = at_most(
+        value.len(),
+        VALUE_BYTES_MAX,
+        "The value of a config",
+        "bytes",
+    );
     checked.map_err(|(_, message)| (ErrorCode::InvalidConfig, message))
 }
 
@@ -69,7 +79,12 @@ impl MetadataImage {
         existing: usize,
         more: &[Vec<BrokerId>],
     ) -> Result<(), Refusal> {
-        at_most(existing + more.len(), TOPIC_PARTITIONS_MAX, "A topic", "partitions")?;
+        at_most(
+            existing + more.len(),
+            TOPIC_PARTITIONS_MAX,
+            "A topic",
+            "partitions",
+        )?;
         // Groups and transactions must work in a full cluster, too.
         if InternalTopic::named(topic).is_some() {
             return Ok(());
@@ -78,7 +93,12 @@ impl MetadataImage {
             at_most(self.sizes().topics + 1, TOPICS_MAX, "A cluster", "topics")?;
         }
         let replicas = self.sizes().replicas + more.iter().map(Vec::len).sum::<usize>();
-        at_most(replicas, REPLICAS_MAX, "A cluster", "replicas of partitions")
+        at_most(
+            replicas,
+            REPLICAS_MAX,
+            "A cluster",
+            "replicas of partitions",
+        )
     }
 
     /// Checks that configs or quotas of `after` bytes may replace some of `before` bytes.
@@ -87,6 +107,11 @@ impl MetadataImage {
             return Ok(());
         }
         let total = self.sizes().settings_bytes.saturating_add(after - before);
-        at_most(total, SETTINGS_BYTES_MAX, "A cluster", "bytes of configs and quotas")
+        at_most(
+            total,
+            SETTINGS_BYTES_MAX,
+            "A cluster",
+            "bytes of configs and quotas",
+        )
     }
 }

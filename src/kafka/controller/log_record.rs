@@ -46,6 +46,9 @@ impl MetadataImage {
     /// The records of a snapshot, which build this image from an empty one.
     pub fn log_records(&self) -> impl Iterator<Item = LogRecord> {
         let credentials = self.credential_records().map(LogRecord::Credential);
-        self.records().into_iter().map(LogRecord::Metadata).chain(credentials)
+        self.records()
+            .into_iter()
+            .map(LogRecord::Metadata)
+            .chain(credentials)
     }
 }

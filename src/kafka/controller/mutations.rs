@@ -64,18 +64,33 @@ impl Controller {
     /// THROTTLING_QUOTA_EXCEEDED.
     pub(super) fn allowance(&self, user: &str, asked: &Moment, strict_since: i16) -> Allowance {
         let client_id = asked.client_id.as_deref();
-        let bucket = client_id.and_then(|client_id| self.image.quota_of_user(user, client_id, MUTATIONS));
+        let bucket =
+            client_id.and_then(|client_id| self.image.quota_of_user(user, client_id, MUTATIONS));
         let is_strict = asked.version >= strict_since;
-        Allowance { now: asked.now, bucket, is_strict, throttled: Duration::ZERO }
+        Allowance {
+            now: asked.now,
+            bucket,
+            is_strict,
+            throttled: Duration::ZERO,
+        }
     }
 
     /// Takes a token for each of `partitions` from the client's bucket.
-    pub(super) fn spend(&mut self, allowance: &mut Allowance, partitions: usize) -> Result<(), ErrorCode> {
-        let Some((entity, rate)) = &allowance.bucket else { return Ok(()) };
+    pub(super) fn spend(
+        &mut self,
+        allowance: &mut Allowance,
+        partitions: usize,
+    ) -> Result<(), ErrorCode> {
+        let Some((entity, rate)) = &allowance.bucket else {
+            return Ok(());
+        };
         if self.mutations.len() > BUCKETS_MAX {
             self.mutations.clear();
         }
-        let full = || Bucket { tokens: rate * FULL_SECONDS, filled_at: allowance.now };
+        let full = || Bucket {
+            tokens: rate * FULL_SECONDS,
+            filled_at: allowance.now,
+        };
         let bucket = self.mutations.entry(entity.clone()).or_insert_with(full);
         bucket.fill(allowance.now, *rate);
         let is_refused = allowance.is_strict && bucket.tokens < 0.0;

@@ -49,7 +49,8 @@ impl Controller {
 
     /// Elects a broker that is active again as leader of partitions without one, where it may lead.
     pub(super) fn join_partitions(&mut self, id: BrokerId, decision: &mut Decision) {
-        let concerned = |state: &PartitionState| state.leader.is_none() && state.replicas.contains(&id);
+        let concerned =
+            |state: &PartitionState| state.leader.is_none() && state.replicas.contains(&id);
         let acceptable = |other: BrokerId| other == id || self.image.is_active(other);
         let changes = self.changes(concerned, &acceptable, |change| change);
         self.decide_all(changes, decision);
@@ -57,7 +58,9 @@ impl Controller {
 
     /// Re-evaluates a topic's partitions after a change of its configs.
     pub(super) fn follow_configs(&mut self, topic: &TopicName, decision: &mut Decision) {
-        let Some((id, found)) = self.image.topic_named(topic) else { return };
+        let Some((id, found)) = self.image.topic_named(topic) else {
+            return;
+        };
         let rules = self.rules(topic);
         let acceptable = |other: BrokerId| self.image.is_active(other);
         let concerned = found.partitions.iter().filter(|(_, state)| {
@@ -80,10 +83,15 @@ impl Controller {
         let mut changes = Vec::new();
         for (id, topic) in self.image.topics() {
             let mut rules = None;
-            for (partition, state) in topic.partitions.iter().filter(|(_, state)| concerned(state)) {
+            for (partition, state) in topic
+                .partitions
+                .iter()
+                .filter(|(_, state)| concerned(state))
+            {
                 let rules = *rules.get_or_insert_with(|| self.rules(&topic.name));
                 changes.extend(
-                    make(Change::of(state, rules, acceptable, &self.sessions)).record(id, *partition),
+                    make(Change::of(state, rules, acceptable, &self.sessions))
+                        .record(id, *partition),
                 );
             }
         }
@@ -99,7 +107,9 @@ impl Controller {
     /// The configs that govern elections in a topic.
     pub(super) fn rules(&self, topic: &TopicName) -> Rules {
         let resource = Resource::Topic(topic.clone());
-        let value = |name: &'static str| topic_value(&self.config, name, self.image.config(&resource, name));
+        let value = |name: &'static str| {
+            topic_value(&self.config, name, self.image.config(&resource, name))
+        };
         Rules {
             min_isr: value("min.insync.replicas").parse().unwrap_or(1),
             unclean: value("unclean.leader.election.enable") == "true",
@@ -124,7 +134,11 @@ impl Controller {
                 .iter()
                 .map(|asked| self.alter_one(leader, id, asked, &mut decision))
                 .collect();
-            topics.push(TopicData::default().with_topic_id(topic.topic_id).with_partitions(partitions));
+            topics.push(
+                TopicData::default()
+                    .with_topic_id(topic.topic_id)
+                    .with_partitions(partitions),
+            );
         }
         decision.response = Some(AlterPartitionResponse::default().with_topics(topics).into());
         decision
@@ -140,10 +154,17 @@ impl Controller {
         let partition = PartitionIndex(asked.partition_index);
         let isr: Vec<BrokerId> = match asked.new_isr_with_epochs.is_empty() {
             true => asked.new_isr.iter().map(|id| BrokerId(id.0)).collect(),
-            false => asked.new_isr_with_epochs.iter().map(|state| BrokerId(state.broker_id.0)).collect(),
+            false => asked
+                .new_isr_with_epochs
+                .iter()
+                .map(|state| BrokerId(state.broker_id.0))
+                .collect(),
         };
         let mut error = self.alter_error(leader, topic, partition, asked, &isr);
-        let found = self.image.topic(topic).and_then(|of| Some((of, of.partitions.get(&partition)?)));
+        let found = self
+            .image
+            .topic(topic)
+            .and_then(|of| Some((of, of.partitions.get(&partition)?)));
         if error.is_none()
             && let Some((of, state)) = found
         {
@@ -154,7 +175,10 @@ impl Controller {
                 self.decide(record, decision);
             }
             // The new ISR may have completed a reassignment that removed the leader.
-            let leads = self.image.partition(topic, partition).is_some_and(|now| now.leader == Some(leader));
+            let leads = self
+                .image
+                .partition(topic, partition)
+                .is_some_and(|now| now.leader == Some(leader));
             error = (!leads).then_some(ErrorCode::NewLeaderElected);
         }
         let answer = PartitionData::default()
@@ -164,7 +188,13 @@ impl Controller {
             Some(state) if error.is_none() => answer
                 .with_leader_id(messages::BrokerId(state.leader.map_or(-1, |id| id.0)))
                 .with_leader_epoch(state.leader_epoch.0)
-                .with_isr(state.isr.iter().map(|id| messages::BrokerId(id.0)).collect())
+                .with_isr(
+                    state
+                        .isr
+                        .iter()
+                        .map(|id| messages::BrokerId(id.0))
+                        .collect(),
+                )
                 .with_partition_epoch(state.partition_epoch.0),
             _ => answer,
         }
@@ -178,15 +208,24 @@ impl Controller {
         asked: &Asked,
         isr: &[BrokerId],
     ) -> Option<ErrorCode> {
-        let Some(known) = self.image.topic(topic) else { return Some(ErrorCode::UnknownTopicId) };
+        let Some(known) = self.image.topic(topic) else {
+            return Some(ErrorCode::UnknownTopicId);
+        };
         let Some(state) = known.partitions.get(&partition) else {
             return Some(ErrorCode::UnknownTopicOrPartition);
         };
         let ineligible = |member: &BrokerId| {
-            let stated = asked.new_isr_with_epochs.iter().find(|state| state.broker_id.0 == member.0);
-            let epoch = stated.map(|state| state.broker_epoch).filter(|epoch| *epoch >= 0);
+            let stated = asked
+                .new_isr_with_epochs
+                .iter()
+                .find(|state| state.broker_id.0 == member.0);
+            let epoch = stated
+                .map(|state| state.broker_epoch)
+                .filter(|epoch| *epoch >= 0);
             let stale = epoch.is_some_and(|epoch| {
-                self.image.broker(*member).is_none_or(|broker| broker.epoch != BrokerEpoch(epoch))
+                self.image
+                    .broker(*member)
+                    .is_none_or(|broker| broker.epoch != BrokerEpoch(epoch))
             });
             (stale || !self.image.is_active(*member)) && !mutated(Mutation::AcceptIneligibleReplica)
         };
@@ -197,7 +236,9 @@ impl Controller {
             () if asked.partition_epoch > state.partition_epoch.0 => Some(ErrorCode::NotController),
             () if asked.leader_epoch < state.leader_epoch.0 => Some(ErrorCode::FencedLeaderEpoch),
             () if state.leader != Some(leader) => Some(ErrorCode::InvalidRequest),
-            () if asked.partition_epoch < state.partition_epoch.0 => Some(ErrorCode::InvalidUpdateVersion),
+            () if asked.partition_epoch < state.partition_epoch.0 => {
+                Some(ErrorCode::InvalidUpdateVersion)
+            }
             () if !isr.contains(&leader) => Some(ErrorCode::InvalidRequest),
             () if isr.iter().any(|member| !state.replicas.contains(member)) => {
                 Some(ErrorCode::InvalidRequest)

@@ -46,7 +46,10 @@ mod tests {
         for seed in 0..50 {
             let placed = place(10, 3, &brokers, &[], &mut Rng::new(seed));
             for id in &brokers {
-                assert_eq!(placed.iter().filter(|replicas| replicas[0] == *id).count(), 2);
+                assert_eq!(
+                    placed.iter().filter(|replicas| replicas[0] == *id).count(),
+                    2
+                );
             }
             for replicas in &placed {
                 assert_eq!(replicas.iter().collect::<SortedSet<_>>().len(), 3);

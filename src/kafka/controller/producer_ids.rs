@@ -14,7 +14,10 @@ impl Controller {
     /// Allocates the next block to a broker.
     pub fn allocate_producer_ids(&mut self, request: &AllocateProducerIdsRequest) -> Decision {
         let mut decision = Decision::default();
-        let (broker, epoch) = (BrokerId(request.broker_id.0), BrokerEpoch(request.broker_epoch));
+        let (broker, epoch) = (
+            BrokerId(request.broker_id.0),
+            BrokerEpoch(request.broker_epoch),
+        );
         let response = AllocateProducerIdsResponse::default();
         if let Some(error) = self.broker_epoch_error(broker, epoch) {
             decision.response = Some(response.with_error_code(error.code()).into());
@@ -22,9 +25,17 @@ impl Controller {
         }
         let start = self.image.next_producer_id();
         let next = ProducerId(start.0 + i64::from(BLOCK));
-        self.decide(MetadataRecord::ProducerIds { broker, epoch, next }, &mut decision);
-        let response =
-            response.with_producer_id_start(messages::ProducerId(start.0)).with_producer_id_len(BLOCK);
+        self.decide(
+            MetadataRecord::ProducerIds {
+                broker,
+                epoch,
+                next,
+            },
+            &mut decision,
+        );
+        let response = response
+            .with_producer_id_start(messages::ProducerId(start.0))
+            .with_producer_id_len(BLOCK);
         decision.response = Some(response.into());
         decision
     }

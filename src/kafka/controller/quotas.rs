@@ -38,7 +38,10 @@ impl QuotaEntity {
 
     /// About the size of the record of one of this entity's quotas.
     pub(super) fn setting_bytes(&self, key: &str) -> usize {
-        let texts = self.0.iter().map(|(kind, name)| kind.len() + name.as_ref().map_or(0, String::len));
+        let texts = self
+            .0
+            .iter()
+            .map(|(kind, name)| kind.len() + name.as_ref().map_or(0, String::len));
         texts.sum::<usize>() + key.len() + 32
     }
 }
@@ -71,13 +74,19 @@ impl MetadataImage {
     /// The value of the quota `key` that applies to a client, and the entity whose rate counts. The most specific quota
     /// applies: that of the user and client id, of the user, of the client id; for each of them the one with the name before
     /// the default.
-    pub fn quota_of_user(&self, user: &str, client_id: &str, key: &str) -> Option<(QuotaEntity, f64)> {
+    pub fn quota_of_user(
+        &self,
+        user: &str,
+        client_id: &str,
+        key: &str,
+    ) -> Option<(QuotaEntity, f64)> {
         if self.quotas().is_empty() {
             return None;
         }
         let users = [Some(user.to_owned()), None].map(|name| (QuotaEntity::USER.to_owned(), name));
-        let client =
-            || [Some(client_id.to_owned()), None].map(|name| (QuotaEntity::CLIENT_ID.to_owned(), name));
+        let client = || {
+            [Some(client_id.to_owned()), None].map(|name| (QuotaEntity::CLIENT_ID.to_owned(), name))
+        };
         let mut levels = Vec::new();
         for user in users {
             levels.extend(client().map(|client| vec![user.clone(), client]));
@@ -90,7 +99,11 @@ impl MetadataImage {
         })?;
         // A default quota applies to each client separately.
         let named = level.into_iter().map(|(kind, _)| {
-            let name = if kind == QuotaEntity::USER { user } else { client_id };
+            let name = if kind == QuotaEntity::USER {
+                user
+            } else {
+                client_id
+            };
             (kind, Some(name.to_owned()))
         });
         Some((QuotaEntity::new(named.collect()), limit))
@@ -134,7 +147,11 @@ impl Controller {
                     .with_error_message(Some(StrBytes::from_string(message))),
             });
         }
-        decision.response = Some(AlterClientQuotasResponse::default().with_entries(entries).into());
+        decision.response = Some(
+            AlterClientQuotasResponse::default()
+                .with_entries(entries)
+                .into(),
+        );
         decision
     }
 
@@ -148,7 +165,11 @@ impl Controller {
         if !named.insert(entity.clone()) {
             return refused("Ignoring duplicate entity".to_owned());
         }
-        let known = if entity.parts()[0].0 == QuotaEntity::IP { OF_IPS } else { OF_CLIENTS };
+        let known = if entity.parts()[0].0 == QuotaEntity::IP {
+            OF_IPS
+        } else {
+            OF_CLIENTS
+        };
         let current = self.image.quotas().get(&entity);
         let mut next = SortedMap::new();
         for op in &asked.ops {
@@ -160,15 +181,27 @@ impl Controller {
                 }
                 _ => {}
             }
-            if next.insert(key.clone(), value.map(QuotaValue::new)).is_some() {
+            if next
+                .insert(key.clone(), value.map(QuotaValue::new))
+                .is_some()
+            {
                 return refused(format!("Duplicate quota key {key}"));
             }
         }
         next.retain(|key, value| current.and_then(|current| current.get(key)) != value.as_ref());
         let is_new = |key: &&String| current.is_none_or(|current| !current.contains_key(*key));
-        self.image
-            .check_settings(0, next.keys().filter(is_new).map(|key| entity.setting_bytes(key)).sum())?;
-        let record = |(key, value)| MetadataRecord::ClientQuota { entity: entity.clone(), key, value };
+        self.image.check_settings(
+            0,
+            next.keys()
+                .filter(is_new)
+                .map(|key| entity.setting_bytes(key))
+                .sum(),
+        )?;
+        let record = |(key, value)| MetadataRecord::ClientQuota {
+            entity: entity.clone(),
+            key,
+            value,
+        };
         Ok(next.into_iter().map(record).collect())
     }
 }
@@ -185,15 +218,26 @@ fn entity_of(asked: &EntryData) -> Result<QuotaEntity, Refusal> {
         if ![QuotaEntity::USER, QuotaEntity::CLIENT_ID, QuotaEntity::IP].contains(&kind) {
             return refused(format!("Unhandled client quota entity type: {kind}"));
         }
-        if part.entity_name.as_ref().is_some_and(|name| name.is_empty()) {
+        if part
+            .entity_name
+            .as_ref()
+            .is_some_and(|name| name.is_empty())
+        {
             return refused(format!("Empty {kind} not supported"));
         }
         if parts.iter().any(|(other, _)| other == kind) {
-            return refused(format!("Invalid client quota entity, duplicate entity entry {kind}"));
+            return refused(format!(
+                "Invalid client quota entity, duplicate entity entry {kind}"
+            ));
         }
-        parts.push((kind.to_owned(), part.entity_name.as_ref().map(ToString::to_string)));
+        parts.push((
+            kind.to_owned(),
+            part.entity_name.as_ref().map(ToString::to_string),
+        ));
     }
-    if parts.is_empty() || (parts.len() > 1 && parts.iter().any(|(kind, _)| kind == QuotaEntity::IP)) {
+    if parts.is_empty()
+        || (parts.len() > 1 && parts.iter().any(|(kind, _)| kind == QuotaEntity::IP))
+    {
         return refused("Invalid empty client quota entity".to_owned());
     }
     Ok(QuotaEntity::new(parts))

@@ -106,34 +106,57 @@ impl Controller {
     }
 
     /// Lists the reassignments of the partitions named, or all.
-    pub fn list_partition_reassignments(&self, request: &ListPartitionReassignmentsRequest) -> Decision {
+    pub fn list_partition_reassignments(
+        &self,
+        request: &ListPartitionReassignmentsRequest,
+    ) -> Decision {
         let mut topics = Vec::new();
         let mut named: SortedMap<&str, SortedSet<i32>> = SortedMap::new();
         for asked in request.topics.iter().flatten() {
-            named.entry(asked.name.as_str()).or_default().extend(asked.partition_indexes.iter().copied());
+            named
+                .entry(asked.name.as_str())
+                .or_default()
+                .extend(asked.partition_indexes.iter().copied());
         }
         for (_, topic) in self.image.topics() {
             let asked = named.get(topic.name.as_str());
             let wanted = |index: &PartitionIndex| {
                 request.topics.is_none() || asked.is_some_and(|indexes| indexes.contains(&index.0))
             };
-            let ongoing =
-                topic.partitions.iter().filter(|(index, state)| wanted(index) && state.is_reassigning());
-            let partitions: Vec<_> = ongoing.map(|(index, state)| ongoing_of(*index, state)).collect();
+            let ongoing = topic
+                .partitions
+                .iter()
+                .filter(|(index, state)| wanted(index) && state.is_reassigning());
+            let partitions: Vec<_> = ongoing
+                .map(|(index, state)| ongoing_of(*index, state))
+                .collect();
             if !partitions.is_empty() {
                 let name = messages::TopicName(StrBytes::from_string(topic.name.to_string()));
-                topics.push(OngoingTopicReassignment::default().with_name(name).with_partitions(partitions));
+                topics.push(
+                    OngoingTopicReassignment::default()
+                        .with_name(name)
+                        .with_partitions(partitions),
+                );
             }
         }
-        let response =
-            ListPartitionReassignmentsResponse::default().with_error_message(None).with_topics(topics);
-        Decision { response: Some(response.into()), ..Decision::default() }
+        let response = ListPartitionReassignmentsResponse::default()
+            .with_error_message(None)
+            .with_topics(topics);
+        Decision {
+            response: Some(response.into()),
+            ..Decision::default()
+        }
     }
 }
 
 /// The lists of replicas during a reassignment to `target`.
 fn begin(state: &PartitionState, target: Vec<BrokerId>, change: &mut Change<'_>) {
-    change.removing = state.replicas.iter().copied().filter(|id| !target.contains(id)).collect();
+    change.removing = state
+        .replicas
+        .iter()
+        .copied()
+        .filter(|id| !target.contains(id))
+        .collect();
     let original = |id: &BrokerId| state.replicas.contains(id) && !state.adding.contains(id);
     change.adding = target.iter().copied().filter(|id| !original(id)).collect();
     change.replicas = target;
@@ -160,8 +183,14 @@ fn cancel(state: &PartitionState, change: &mut Change<'_>) -> Result<(), Refusal
     change.adding.clear();
     change.removing.clear();
     let eligible = state.elr.iter().chain(&state.last_known_elr);
-    let unclean = change.isr.is_empty() && !eligible.into_iter().any(|id| change.replicas.contains(id));
-    let Some(first) = change.replicas.first().copied().filter(|_| !unclean || change.rules.unclean) else {
+    let unclean =
+        change.isr.is_empty() && !eligible.into_iter().any(|id| change.replicas.contains(id));
+    let Some(first) = change
+        .replicas
+        .first()
+        .copied()
+        .filter(|_| !unclean || change.rules.unclean)
+    else {
         let message = "Only replicas that the reassignment adds are in sync: cancelling it would need an unclean election.";
         return Err((ErrorCode::InvalidReplicaAssignment, message.to_owned()));
     };

@@ -5,7 +5,8 @@
 use bytes::Bytes;
 
 use tabmq_base::types::{
-    BrokerEpoch, BrokerId, LeaderEpoch, PartitionEpoch, PartitionIndex, ProducerId, TopicId, TopicName, Uuid,
+    BrokerEpoch, BrokerId, LeaderEpoch, PartitionEpoch, PartitionIndex, ProducerId, TopicId,
+    TopicName, Uuid,
 };
 use tabmq_protocol::compact::{Malformed, Reader, Writer};
 
@@ -191,13 +192,23 @@ impl MetadataRecord {
             MetadataRecord::RegisterBroker { .. } => (0, 1),
             MetadataRecord::UnregisterBroker { .. } => (1, 0),
             MetadataRecord::Topic { .. } => (2, 0),
-            MetadataRecord::Partition { state, .. } => {
-                (3, if state.elr.is_empty() && state.last_known_elr.is_empty() { 0 } else { ELR_VERSION })
-            }
+            MetadataRecord::Partition { state, .. } => (
+                3,
+                if state.elr.is_empty() && state.last_known_elr.is_empty() {
+                    0
+                } else {
+                    ELR_VERSION
+                },
+            ),
             MetadataRecord::Config { .. } => (4, 0),
-            MetadataRecord::PartitionChange { change, .. } => {
-                (5, if change.elr.is_none() && change.last_known_elr.is_none() { 0 } else { ELR_VERSION })
-            }
+            MetadataRecord::PartitionChange { change, .. } => (
+                5,
+                if change.elr.is_none() && change.last_known_elr.is_none() {
+                    0
+                } else {
+                    ELR_VERSION
+                },
+            ),
             MetadataRecord::RemoveTopic { .. } => (9, 0),
             MetadataRecord::FeatureLevel { .. } => (12, 0),
             MetadataRecord::ClientQuota { .. } => (14, 0),
@@ -209,7 +220,15 @@ impl MetadataRecord {
 
     fn write(&self, w: &mut Writer) {
         match self {
-            MetadataRecord::RegisterBroker { id, incarnation, epoch, host, port, rack, fenced } => {
+            MetadataRecord::RegisterBroker {
+                id,
+                incarnation,
+                epoch,
+                host,
+                port,
+                rack,
+                fenced,
+            } => {
                 w.i32(id.0);
                 w.uuid(*incarnation);
                 w.i64(epoch.0);
@@ -231,7 +250,11 @@ impl MetadataRecord {
                 w.uuid(id.0);
                 w.no_tags();
             }
-            MetadataRecord::Partition { topic, partition, state } => {
+            MetadataRecord::Partition {
+                topic,
+                partition,
+                state,
+            } => {
                 w.i32(partition.0);
                 w.uuid(topic.0);
                 write_ids(w, &state.replicas);
@@ -243,20 +266,29 @@ impl MetadataRecord {
                 w.i32(state.partition_epoch.0);
                 let elr = [(1, &state.elr), (2, &state.last_known_elr)];
                 let elr = elr.into_iter().filter(|(_, ids)| !ids.is_empty());
-                let tags: Vec<(u32, Writer)> = elr.map(|(tag, ids)| (tag, ids_field(ids))).collect();
+                let tags: Vec<(u32, Writer)> =
+                    elr.map(|(tag, ids)| (tag, ids_field(ids))).collect();
                 if !tags.is_empty() {
                     w.array(&state.replicas, |w, _| w.uuid(UNASSIGNED));
                 }
                 w.tagged(tags);
             }
-            MetadataRecord::Config { resource, name, value } => {
+            MetadataRecord::Config {
+                resource,
+                name,
+                value,
+            } => {
                 w.i8(resource.kind());
                 w.string(&resource.name());
                 w.string(name);
                 w.nullable_string(value.as_deref());
                 w.no_tags();
             }
-            MetadataRecord::PartitionChange { topic, partition, change } => {
+            MetadataRecord::PartitionChange {
+                topic,
+                partition,
+                change,
+            } => {
                 w.i32(partition.0);
                 w.uuid(topic.0);
                 let leader = change.leader.map(|leader| {
@@ -274,7 +306,12 @@ impl MetadataRecord {
                     (6, ids(&change.elr)),
                     (7, ids(&change.last_known_elr)),
                 ];
-                w.tagged(fields.into_iter().filter_map(|(tag, field)| Some((tag, field?))).collect());
+                w.tagged(
+                    fields
+                        .into_iter()
+                        .filter_map(|(tag, field)| Some((tag, field?)))
+                        .collect(),
+                );
             }
             MetadataRecord::UnregisterBroker { id, epoch } => {
                 w.i32(id.0);
@@ -301,13 +338,22 @@ impl MetadataRecord {
                 w.bool(value.is_none());
                 w.no_tags();
             }
-            MetadataRecord::ProducerIds { broker, epoch, next } => {
+            MetadataRecord::ProducerIds {
+                broker,
+                epoch,
+                next,
+            } => {
                 w.i32(broker.0);
                 w.i64(epoch.0);
                 w.i64(next.0);
                 w.no_tags();
             }
-            MetadataRecord::BrokerRegistrationChange { id, epoch, fenced, in_controlled_shutdown } => {
+            MetadataRecord::BrokerRegistrationChange {
+                id,
+                epoch,
+                fenced,
+                in_controlled_shutdown,
+            } => {
                 w.i32(id.0);
                 w.i64(epoch.0);
                 let mut tags = Vec::new();
@@ -337,16 +383,25 @@ impl MetadataRecord {
             (0, 1) => read_registration(&mut r),
             (2, 0) => {
                 let name = TopicName::from(r.string()?.as_str());
-                Ok(MetadataRecord::Topic { name, id: TopicId(r.uuid()?) })
+                Ok(MetadataRecord::Topic {
+                    name,
+                    id: TopicId(r.uuid()?),
+                })
             }
-            (1, 0) => {
-                Ok(MetadataRecord::UnregisterBroker { id: BrokerId(r.i32()?), epoch: BrokerEpoch(r.i64()?) })
-            }
+            (1, 0) => Ok(MetadataRecord::UnregisterBroker {
+                id: BrokerId(r.i32()?),
+                epoch: BrokerEpoch(r.i64()?),
+            }),
             (3, version @ 0..=ELR_VERSION) => read_partition(&mut r, version),
             (4, 0) => read_config(&mut r),
             (5, 0..=ELR_VERSION) => read_partition_change(&mut r),
-            (9, 0) => Ok(MetadataRecord::RemoveTopic { id: TopicId(r.uuid()?) }),
-            (12, 0) => Ok(MetadataRecord::FeatureLevel { name: r.string()?, level: r.i16()? }),
+            (9, 0) => Ok(MetadataRecord::RemoveTopic {
+                id: TopicId(r.uuid()?),
+            }),
+            (12, 0) => Ok(MetadataRecord::FeatureLevel {
+                name: r.string()?,
+                level: r.i16()?,
+            }),
             (14, 0) => read_quota(&mut r),
             (15, 0) => Ok(MetadataRecord::ProducerIds {
                 broker: BrokerId(r.i32()?),
@@ -380,7 +435,15 @@ fn read_registration(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed> {
     let rack = r.nullable_string()?;
     let fenced = r.bool()?;
     let (host, port) = endpoints.into_iter().next().ok_or(Malformed)?;
-    Ok(MetadataRecord::RegisterBroker { id, incarnation, epoch, host, port, rack, fenced })
+    Ok(MetadataRecord::RegisterBroker {
+        id,
+        incarnation,
+        epoch,
+        host,
+        port,
+        rack,
+        fenced,
+    })
 }
 
 fn read_partition(r: &mut Reader<'_>, version: u32) -> Result<MetadataRecord, Malformed> {
@@ -406,7 +469,11 @@ fn read_partition(r: &mut Reader<'_>, version: u32) -> Result<MetadataRecord, Ma
             _ => {}
         }
     }
-    Ok(MetadataRecord::Partition { topic, partition, state })
+    Ok(MetadataRecord::Partition {
+        topic,
+        partition,
+        state,
+    })
 }
 
 fn read_config(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed> {
@@ -419,7 +486,11 @@ fn read_config(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed> {
         Resource::GROUP => Resource::Group(of),
         _ => return Err(Malformed),
     };
-    Ok(MetadataRecord::Config { resource, name: r.string()?, value: r.nullable_string()? })
+    Ok(MetadataRecord::Config {
+        resource,
+        name: r.string()?,
+        value: r.nullable_string()?,
+    })
 }
 
 fn read_quota(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed> {
@@ -430,7 +501,11 @@ fn read_quota(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed> {
     })?;
     let (key, value, remove) = (r.string()?, QuotaValue::new(r.f64()?), r.bool()?);
     let value = (!remove).then_some(value);
-    Ok(MetadataRecord::ClientQuota { entity: QuotaEntity::new(entity), key, value })
+    Ok(MetadataRecord::ClientQuota {
+        entity: QuotaEntity::new(entity),
+        key,
+        value,
+    })
 }
 
 fn read_partition_change(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed> {
@@ -452,7 +527,11 @@ fn read_partition_change(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed
             _ => {}
         }
     }
-    Ok(MetadataRecord::PartitionChange { topic, partition, change })
+    Ok(MetadataRecord::PartitionChange {
+        topic,
+        partition,
+        change,
+    })
 }
 
 fn read_registration_change(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed> {
@@ -471,7 +550,12 @@ fn read_registration_change(r: &mut Reader<'_>) -> Result<MetadataRecord, Malfor
             _ => {}
         }
     }
-    Ok(MetadataRecord::BrokerRegistrationChange { id, epoch, fenced, in_controlled_shutdown })
+    Ok(MetadataRecord::BrokerRegistrationChange {
+        id,
+        epoch,
+        fenced,
+        in_controlled_shutdown,
+    })
 }
 
 fn write_ids(w: &mut Writer, ids: &[BrokerId]) {
@@ -499,7 +583,11 @@ mod tests {
     fn samples() -> Vec<MetadataRecord> {
         let topic = TopicId(Uuid::from_u128(0x0102));
         let partition = PartitionIndex(3);
-        let change = |change| MetadataRecord::PartitionChange { topic, partition, change };
+        let change = |change| MetadataRecord::PartitionChange {
+            topic,
+            partition,
+            change,
+        };
         let ids = |ids: &[i32]| ids.iter().copied().map(BrokerId).collect::<Vec<_>>();
         let state = PartitionState {
             replicas: ids(&[1, 2]),
@@ -519,8 +607,15 @@ mod tests {
                 rack: None,
                 fenced: true,
             },
-            MetadataRecord::Topic { name: "orders".into(), id: topic },
-            MetadataRecord::Partition { topic, partition, state: state.clone() },
+            MetadataRecord::Topic {
+                name: "orders".into(),
+                id: topic,
+            },
+            MetadataRecord::Partition {
+                topic,
+                partition,
+                state: state.clone(),
+            },
             MetadataRecord::Partition {
                 topic,
                 partition,
@@ -532,8 +627,14 @@ mod tests {
                     ..state
                 },
             },
-            change(PartitionChange { isr: Some(ids(&[1])), ..PartitionChange::default() }),
-            change(PartitionChange { leader: Some(None), ..PartitionChange::default() }),
+            change(PartitionChange {
+                isr: Some(ids(&[1])),
+                ..PartitionChange::default()
+            }),
+            change(PartitionChange {
+                leader: Some(None),
+                ..PartitionChange::default()
+            }),
             change(PartitionChange {
                 isr: Some(vec![]),
                 leader: Some(Some(BrokerId(2))),
@@ -543,8 +644,14 @@ mod tests {
                 elr: Some(ids(&[2])),
                 last_known_elr: Some(vec![]),
             }),
-            MetadataRecord::UnregisterBroker { id: BrokerId(3), epoch: BrokerEpoch(8) },
-            MetadataRecord::FeatureLevel { name: "eligible.leader.replicas.version".into(), level: 1 },
+            MetadataRecord::UnregisterBroker {
+                id: BrokerId(3),
+                epoch: BrokerEpoch(8),
+            },
+            MetadataRecord::FeatureLevel {
+                name: "eligible.leader.replicas.version".into(),
+                level: 1,
+            },
             MetadataRecord::Config {
                 resource: Resource::Topic("orders".into()),
                 name: "retention.ms".into(),

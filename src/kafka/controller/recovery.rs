@@ -7,7 +7,9 @@
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicName};
+use tabmq_base::types::{
+    BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicName,
+};
 use tabmq_protocol::messages::offset_for_leader_epoch_request::{
     OffsetForLeaderPartition, OffsetForLeaderTopic,
 };
@@ -44,7 +46,11 @@ pub fn needs_recovery(state: &PartitionState) -> bool {
 impl Controller {
     /// Begins or ends the recovery of a partition that has changed.
     pub(super) fn track_recovery(&mut self, log: LogId) {
-        if self.image.partition(log.topic_id, log.partition).is_some_and(PartitionState::needs_recovery) {
+        if self
+            .image
+            .partition(log.topic_id, log.partition)
+            .is_some_and(PartitionState::needs_recovery)
+        {
             self.recoveries.entry(log).or_default();
         } else {
             self.recoveries.remove(&log);
@@ -58,15 +64,24 @@ impl Controller {
         &mut self,
         heartbeat: &BrokerHeartbeatRequest,
     ) -> Option<(OffsetForLeaderEpochRequest, Duration)> {
-        let (id, epoch) = (BrokerId(heartbeat.broker_id.0), BrokerEpoch(heartbeat.broker_epoch));
+        let (id, epoch) = (
+            BrokerId(heartbeat.broker_id.0),
+            BrokerEpoch(heartbeat.broker_epoch),
+        );
         // A broker opens its replicas when it has replayed its registration.
-        if self.broker_epoch_error(id, epoch).is_some() || heartbeat.current_metadata_offset <= epoch.0 {
+        if self.broker_epoch_error(id, epoch).is_some()
+            || heartbeat.current_metadata_offset <= epoch.0
+        {
             return None;
         }
         let mut topics: Vec<OffsetForLeaderTopic> = Vec::new();
         for (log, recovery) in self.recoveries.iter_mut() {
-            let Some(topic) = self.image.topic(log.topic_id) else { continue };
-            let Some(state) = topic.partitions.get(&log.partition) else { continue };
+            let Some(topic) = self.image.topic(log.topic_id) else {
+                continue;
+            };
+            let Some(state) = topic.partitions.get(&log.partition) else {
+                continue;
+            };
             if !state.replicas.contains(&id) || recovery.answer_of(id, epoch).is_some() {
                 continue;
             }
@@ -75,17 +90,26 @@ impl Controller {
                 .with_partition(log.partition.0)
                 .with_current_leader_epoch(state.leader_epoch.0)
                 .with_leader_epoch(state.leader_epoch.0);
-            match topics.last_mut().filter(|last| last.topic.as_str() == topic.name.as_str()) {
+            match topics
+                .last_mut()
+                .filter(|last| last.topic.as_str() == topic.name.as_str())
+            {
                 Some(last) => last.partitions.push(partition),
                 None => topics.push(
                     OffsetForLeaderTopic::default()
-                        .with_topic(messages::TopicName(StrBytes::from_string(topic.name.to_string())))
+                        .with_topic(messages::TopicName(StrBytes::from_string(
+                            topic.name.to_string(),
+                        )))
                         .with_partitions(vec![partition]),
                 ),
             }
         }
-        (!topics.is_empty())
-            .then(|| (OffsetForLeaderEpochRequest::default().with_topics(topics), self.session_length()))
+        (!topics.is_empty()).then(|| {
+            (
+                OffsetForLeaderEpochRequest::default().with_topics(topics),
+                self.session_length(),
+            )
+        })
     }
 
     fn session_length(&self) -> Duration {
@@ -112,10 +136,22 @@ impl Controller {
                     // The next heartbeat asks again.
                     Some(_) => continue,
                 };
-                let log = LogId { topic_id, partition: PartitionIndex(answer.partition) };
-                if let Some((_, end)) = self.recoveries.get_mut(&log).and_then(|of| of.asked.get_mut(&id)) {
-                    let epoch = (answer.leader_epoch >= 0).then_some(LeaderEpoch(answer.leader_epoch));
-                    *end = Some(LogEnd { epoch, offset: Offset(answer.end_offset), condition });
+                let log = LogId {
+                    topic_id,
+                    partition: PartitionIndex(answer.partition),
+                };
+                if let Some((_, end)) = self
+                    .recoveries
+                    .get_mut(&log)
+                    .and_then(|of| of.asked.get_mut(&id))
+                {
+                    let epoch =
+                        (answer.leader_epoch >= 0).then_some(LeaderEpoch(answer.leader_epoch));
+                    *end = Some(LogEnd {
+                        epoch,
+                        offset: Offset(answer.end_offset),
+                        condition,
+                    });
                 }
             }
         }
@@ -133,13 +169,20 @@ impl Controller {
         let mut recoveries = std::mem::take(&mut self.recoveries);
         recoveries.retain(|log, recovery| {
             let waits = now < *recovery.waits_until.get_or_insert(now + wait);
-            let Some(topic) = self.image.topic(log.topic_id) else { return false };
-            let Some(state) = topic.partitions.get(&log.partition) else { return false };
+            let Some(topic) = self.image.topic(log.topic_id) else {
+                return false;
+            };
+            let Some(state) = topic.partitions.get(&log.partition) else {
+                return false;
+            };
             let rules = self.rules(&topic.name);
             let replicas = self.replicas_in(state, recovery, waits);
-            let Some(Choice { isr, is_complete }) = choose(&replicas, rules.unclean) else { return true };
+            let Some(Choice { isr, is_complete }) = choose(&replicas, rules.unclean) else {
+                return true;
+            };
             let acceptable = |id| self.image.is_active(id);
-            let change = Change::of(state, rules, &acceptable, &self.sessions).recovered(isr, is_complete);
+            let change =
+                Change::of(state, rules, &acceptable, &self.sessions).recovered(isr, is_complete);
             if let Some(record) = change.record(log.topic_id, log.partition) {
                 self.decide_election(record, !is_complete, decision);
             }
@@ -149,14 +192,21 @@ impl Controller {
     }
 
     /// What is known of the replicas on registered brokers.
-    fn replicas_in(&self, state: &PartitionState, recovery: &Recovery, waits: bool) -> Vec<Replica> {
+    fn replicas_in(
+        &self,
+        state: &PartitionState,
+        recovery: &Recovery,
+        waits: bool,
+    ) -> Vec<Replica> {
         let describe = |&id: &BrokerId| {
             let broker = self.image.broker(id)?;
             Some(Replica {
                 id,
                 is_candidate: state.elr.contains(&id) || state.last_known_elr.contains(&id),
                 is_expected: waits && self.sessions.contains_key(&id),
-                end: recovery.answer_of(id, broker.epoch).filter(|_| broker.is_active()),
+                end: recovery
+                    .answer_of(id, broker.epoch)
+                    .filter(|_| broker.is_active()),
             })
         };
         state.replicas.iter().filter_map(describe).collect()

@@ -17,11 +17,31 @@ impl MetadataImage {
             MetadataRecord::FeatureLevel { name, level }
         };
         let disabled = self.disabled_features().iter().map(|name| (name, &0));
-        let mut records: Vec<MetadataRecord> = self.features().iter().chain(disabled).map(feature).collect();
+        let mut records: Vec<MetadataRecord> = self
+            .features()
+            .iter()
+            .chain(disabled)
+            .map(feature)
+            .collect();
         for (id, broker) in self.brokers() {
-            let BrokerRegistration { incarnation, epoch, host, port, rack, fenced, in_controlled_shutdown } =
-                broker.clone();
-            records.push(MetadataRecord::RegisterBroker { id, incarnation, epoch, host, port, rack, fenced });
+            let BrokerRegistration {
+                incarnation,
+                epoch,
+                host,
+                port,
+                rack,
+                fenced,
+                in_controlled_shutdown,
+            } = broker.clone();
+            records.push(MetadataRecord::RegisterBroker {
+                id,
+                incarnation,
+                epoch,
+                host,
+                port,
+                rack,
+                fenced,
+            });
             if in_controlled_shutdown {
                 let (fenced, in_controlled_shutdown) = (None, true);
                 records.push(MetadataRecord::BrokerRegistrationChange {
@@ -33,13 +53,22 @@ impl MetadataImage {
             }
         }
         for (id, topic) in self.topics() {
-            records.push(MetadataRecord::Topic { name: topic.name.clone(), id });
+            records.push(MetadataRecord::Topic {
+                name: topic.name.clone(),
+                id,
+            });
             for (partition, state) in &topic.partitions {
                 let (partition, state) = (*partition, state.clone());
-                records.push(MetadataRecord::Partition { topic: id, partition, state });
+                records.push(MetadataRecord::Partition {
+                    topic: id,
+                    partition,
+                    state,
+                });
             }
         }
-        let all_configs = self.all_configs().filter(|_| !mutated(Mutation::SnapshotWithoutConfigs));
+        let all_configs = self
+            .all_configs()
+            .filter(|_| !mutated(Mutation::SnapshotWithoutConfigs));
         for (resource, configs) in all_configs {
             records.extend(configs.iter().map(|(name, value)| MetadataRecord::Config {
                 resource: resource.clone(),
@@ -48,15 +77,23 @@ impl MetadataImage {
             }));
         }
         for (entity, quotas) in self.quotas() {
-            records.extend(quotas.iter().map(|(key, value)| MetadataRecord::ClientQuota {
-                entity: entity.clone(),
-                key: key.clone(),
-                value: Some(*value),
-            }));
+            records.extend(
+                quotas
+                    .iter()
+                    .map(|(key, value)| MetadataRecord::ClientQuota {
+                        entity: entity.clone(),
+                        key: key.clone(),
+                        value: Some(*value),
+                    }),
+            );
         }
         let (broker, epoch) = NOBODY;
         if self.next_producer_id() != ProducerId::default() {
-            records.push(MetadataRecord::ProducerIds { broker, epoch, next: self.next_producer_id() });
+            records.push(MetadataRecord::ProducerIds {
+                broker,
+                epoch,
+                next: self.next_producer_id(),
+            });
         }
         records
     }
@@ -67,13 +104,17 @@ impl Changes {
     pub fn between(&mut self, before: &MetadataImage, after: &MetadataImage) {
         self.brokers |= !before.brokers().eq(after.brokers());
         let watched = |image: &MetadataImage| -> Vec<_> {
-            let watched =
-                image.all_configs().filter(|(of, _)| matches!(of, Resource::Broker(_) | Resource::Group(_)));
-            watched.map(|(of, configs)| (of.clone(), configs.clone())).collect()
+            let watched = image
+                .all_configs()
+                .filter(|(of, _)| matches!(of, Resource::Broker(_) | Resource::Group(_)));
+            watched
+                .map(|(of, configs)| (of.clone(), configs.clone()))
+                .collect()
         };
         self.configs |= watched(before) != watched(after);
-        let configs =
-            |image: &MetadataImage, topic: &super::Topic| image.configs(&Resource::Topic(topic.name.clone()));
+        let configs = |image: &MetadataImage, topic: &super::Topic| {
+            image.configs(&Resource::Topic(topic.name.clone()))
+        };
         for (id, topic) in before.topics() {
             if after.topic(id).is_none() {
                 self.remove_topic(id, topic.clone());
@@ -81,9 +122,11 @@ impl Changes {
         }
         for (id, topic) in after.topics() {
             let known = before.topic(id);
-            let same_configs = known.is_some_and(|known| configs(before, known) == configs(after, topic));
+            let same_configs =
+                known.is_some_and(|known| configs(before, known) == configs(after, topic));
             for (partition, state) in &topic.partitions {
-                let same = known.is_some_and(|known| known.partitions.get(partition) == Some(state));
+                let same =
+                    known.is_some_and(|known| known.partitions.get(partition) == Some(state));
                 if !same || !same_configs {
                     self.partitions.insert((id, *partition));
                 }
@@ -100,7 +143,9 @@ mod tests {
 
     fn replay(records: &[MetadataRecord]) -> MetadataImage {
         let mut image = MetadataImage::default();
-        records.iter().for_each(|record| image.replay(record, &mut Changes::default()));
+        records
+            .iter()
+            .for_each(|record| image.replay(record, &mut Changes::default()));
         image
     }
 
@@ -119,7 +164,10 @@ mod tests {
     fn topic(id: u128, name: &str, leader: Option<i32>) -> Vec<MetadataRecord> {
         let topic = TopicId(Uuid::from_u128(id));
         vec![
-            MetadataRecord::Topic { name: name.into(), id: topic },
+            MetadataRecord::Topic {
+                name: name.into(),
+                id: topic,
+            },
             MetadataRecord::Partition {
                 topic,
                 partition: PartitionIndex(0),
@@ -140,7 +188,11 @@ mod tests {
 
     fn config(topic: &str, value: &str) -> MetadataRecord {
         let resource = Resource::Topic(topic.into());
-        MetadataRecord::Config { resource, name: "retention.ms".into(), value: Some(value.into()) }
+        MetadataRecord::Config {
+            resource,
+            name: "retention.ms".into(),
+            value: Some(value.into()),
+        }
     }
 
     #[test]
@@ -159,13 +211,23 @@ mod tests {
                 epoch: BrokerEpoch(7),
                 next: ProducerId(3000),
             },
-            MetadataRecord::FeatureLevel { name: "metadata.version".into(), level: 27 },
+            MetadataRecord::FeatureLevel {
+                name: "metadata.version".into(),
+                level: 27,
+            },
         ];
-        records.extend(topic(1, "a", Some(2)).into_iter().chain(topic(2, "b", None)));
+        records.extend(
+            topic(1, "a", Some(2))
+                .into_iter()
+                .chain(topic(2, "b", None)),
+        );
         records.push(config("a", "5"));
         let image = replay(&records);
         let again: Vec<_> = image.records().iter().map(MetadataRecord::encode).collect();
-        let again: Vec<_> = again.iter().map(|bytes| MetadataRecord::decode(bytes).unwrap()).collect();
+        let again: Vec<_> = again
+            .iter()
+            .map(|bytes| MetadataRecord::decode(bytes).unwrap())
+            .collect();
         assert_eq!(replay(&again), image);
     }
 
@@ -190,9 +252,20 @@ mod tests {
         ]);
         let mut changes = Changes::default();
         changes.between(&before, &after);
-        let ids: Vec<u128> = changes.partitions.iter().map(|(id, _)| id.0.as_u128()).collect();
+        let ids: Vec<u128> = changes
+            .partitions
+            .iter()
+            .map(|(id, _)| id.0.as_u128())
+            .collect();
         assert_eq!(ids, [2, 3, 5]);
-        assert_eq!(changes.removed.keys().map(|id| id.0.as_u128()).collect::<Vec<_>>(), [4]);
+        assert_eq!(
+            changes
+                .removed
+                .keys()
+                .map(|id| id.0.as_u128())
+                .collect::<Vec<_>>(),
+            [4]
+        );
         assert!(!changes.brokers);
     }
 }

@@ -7,7 +7,9 @@ use tabmq_protocol::Serve;
 use tabmq_protocol::messages::create_partitions_request::CreatePartitionsTopic;
 use tabmq_protocol::messages::create_partitions_response::CreatePartitionsTopicResult;
 use tabmq_protocol::messages::create_topics_request::CreatableTopic;
-use tabmq_protocol::messages::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};
+use tabmq_protocol::messages::create_topics_response::{
+    CreatableTopicConfigs, CreatableTopicResult,
+};
 use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
 use tabmq_protocol::messages::delete_topics_response::DeletableTopicResult;
 use tabmq_protocol::messages::{
@@ -58,26 +60,36 @@ impl Controller {
         for topic in &request.topics {
             *times.entry(topic.name.to_string()).or_insert(0) += 1;
         }
-        let partitions = request.topics.iter().map(|topic| match topic.num_partitions {
-            _ if !topic.assignments.is_empty() => topic.assignments.len(),
-            -1 => self.config.num_partitions() as usize,
-            count => count.max(0) as usize,
-        });
+        let partitions = request
+            .topics
+            .iter()
+            .map(|topic| match topic.num_partitions {
+                _ if !topic.assignments.is_empty() => topic.assignments.len(),
+                -1 => self.config.num_partitions() as usize,
+                count => count.max(0) as usize,
+            });
         let whole = limits::check_request(partitions.fold(0, usize::saturating_add));
         let mut described = None;
         let mut results = Vec::new();
         for topic in &request.topics {
             // A name that occurs more than once gets one result.
-            let Some(count) = times.remove(topic.name.as_str()) else { continue };
+            let Some(count) = times.remove(topic.name.as_str()) else {
+                continue;
+            };
             let planned = whole.clone().and_then(|()| match count {
                 1 => self.plan(topic).and_then(|plan| {
-                    self.spend(&mut allowance, plan.replicas.len()).map_err(exceeded)?;
+                    self.spend(&mut allowance, plan.replicas.len())
+                        .map_err(exceeded)?;
                     Ok(plan)
                 }),
-                _ => Err((ErrorCode::InvalidRequest, "Duplicate topic name.".to_owned())),
+                _ => Err((
+                    ErrorCode::InvalidRequest,
+                    "Duplicate topic name.".to_owned(),
+                )),
             });
-            let result =
-                CreatableTopicResult::default().with_name(topic.name.clone()).with_error_message(None);
+            let result = CreatableTopicResult::default()
+                .with_name(topic.name.clone())
+                .with_error_message(None);
             results.push(match planned {
                 Err((error, message)) => result
                     .with_error_code(error.code())
@@ -87,8 +99,8 @@ impl Controller {
                 Ok(plan) => {
                     // The topics of a request mostly have the same configs.
                     described.take_if(|(configs, _)| *configs != plan.configs);
-                    let (_, configs) =
-                        described.get_or_insert_with(|| (plan.configs.clone(), self.described(&plan)));
+                    let (_, configs) = described
+                        .get_or_insert_with(|| (plan.configs.clone(), self.described(&plan)));
                     let result = result.with_configs(Some(configs.clone()));
                     self.create(topic, plan, request.validate_only, result, &mut decision)
                 }
@@ -103,13 +115,15 @@ impl Controller {
 
     /// All configs of a new topic.
     fn described(&self, plan: &Plan) -> Vec<CreatableTopicConfigs> {
-        let described = topic_entries(&self.config, &plan.configs).into_iter().map(|entry| {
-            let source = entry.source() as i8;
-            CreatableTopicConfigs::default()
-                .with_name(StrBytes::from_string(entry.name))
-                .with_value(entry.value.map(StrBytes::from_string))
-                .with_config_source(source)
-        });
+        let described = topic_entries(&self.config, &plan.configs)
+            .into_iter()
+            .map(|entry| {
+                let source = entry.source() as i8;
+                CreatableTopicConfigs::default()
+                    .with_name(StrBytes::from_string(entry.name))
+                    .with_value(entry.value.map(StrBytes::from_string))
+                    .with_config_source(source)
+            });
         described.collect()
     }
 
@@ -123,7 +137,10 @@ impl Controller {
     ) -> CreatableTopicResult {
         let name = TopicName::from(topic.name.as_str());
         let id = TopicId(self.rng.uuid());
-        let (partitions, replication) = (plan.replicas.len(), plan.replicas.first().map_or(0, Vec::len));
+        let (partitions, replication) = (
+            plan.replicas.len(),
+            plan.replicas.first().map_or(0, Vec::len),
+        );
         if !validate_only {
             let event = ClusterEvent::TopicCreated {
                 topic: name.clone(),
@@ -131,17 +148,34 @@ impl Controller {
                 replication_factor: replication,
             };
             decision.events.push(event);
-            self.decide(MetadataRecord::Topic { name: name.clone(), id }, decision);
+            self.decide(
+                MetadataRecord::Topic {
+                    name: name.clone(),
+                    id,
+                },
+                decision,
+            );
             for (config, value) in plan.configs {
                 let resource = Resource::Topic(name.clone());
-                self.decide(MetadataRecord::Config { resource, name: config, value: Some(value) }, decision);
+                self.decide(
+                    MetadataRecord::Config {
+                        resource,
+                        name: config,
+                        value: Some(value),
+                    },
+                    decision,
+                );
             }
             for (index, replicas) in plan.replicas.into_iter().enumerate() {
                 self.add_partition(id, PartitionIndex(index as i32), replicas, decision);
             }
         }
         result
-            .with_topic_id(if validate_only { Default::default() } else { id.0 })
+            .with_topic_id(if validate_only {
+                Default::default()
+            } else {
+                id.0
+            })
             .with_num_partitions(partitions as i32)
             .with_replication_factor(replication as i16)
     }
@@ -153,21 +187,41 @@ impl Controller {
         replicas: Vec<BrokerId>,
         decision: &mut Decision,
     ) {
-        let isr: Vec<BrokerId> = replicas.iter().copied().filter(|id| self.image.is_active(*id)).collect();
+        let isr: Vec<BrokerId> = replicas
+            .iter()
+            .copied()
+            .filter(|id| self.image.is_active(*id))
+            .collect();
         let leader = isr.first().copied();
-        let state = PartitionState { isr, replicas, leader, ..PartitionState::default() };
-        self.decide(MetadataRecord::Partition { topic, partition, state }, decision);
+        let state = PartitionState {
+            isr,
+            replicas,
+            leader,
+            ..PartitionState::default()
+        };
+        self.decide(
+            MetadataRecord::Partition {
+                topic,
+                partition,
+                state,
+            },
+            decision,
+        );
     }
 
     fn plan(&mut self, topic: &CreatableTopic) -> Result<Plan, Refusal> {
         let name = TopicName::from(topic.name.as_str());
-        check_topic_name(name.as_str()).map_err(|reason| (ErrorCode::InvalidTopicException, reason))?;
+        check_topic_name(name.as_str())
+            .map_err(|reason| (ErrorCode::InvalidTopicException, reason))?;
         if name.as_str() == METADATA_TOPIC {
             let message = format!("Creation of internal topic {METADATA_TOPIC} is prohibited.");
             return Err((ErrorCode::InvalidRequest, message));
         }
         if self.image.topic_id(&name).is_some() {
-            return Err((ErrorCode::TopicAlreadyExists, format!("Topic '{name}' already exists.")));
+            return Err((
+                ErrorCode::TopicAlreadyExists,
+                format!("Topic '{name}' already exists."),
+            ));
         }
         if let Some(other) = self.image.colliding(&name) {
             let message = format!("Topic '{name}' collides with existing topic: {other}");
@@ -179,7 +233,8 @@ impl Controller {
             false => self.assigned(topic)?,
         };
         self.image.check_room(name.as_str(), 0, &replicas)?;
-        self.image.check_settings(0, configs_bytes(&Resource::Topic(name), &configs))?;
+        self.image
+            .check_settings(0, configs_bytes(&Resource::Topic(name), &configs))?;
         Ok(Plan { replicas, configs })
     }
 
@@ -188,19 +243,26 @@ impl Controller {
         let without = topic.configs.iter().filter(|config| config.value.is_none());
         let without: Vec<&str> = without.map(|config| config.name.as_str()).collect();
         if !without.is_empty() {
-            let message = format!("Null value not supported for topic configs: {}", without.join(","));
+            let message = format!(
+                "Null value not supported for topic configs: {}",
+                without.join(",")
+            );
             return Err((ErrorCode::InvalidConfig, message));
         }
         let mut configs = SortedMap::new();
         for config in &topic.configs {
-            let (name, value) = (config.name.as_str(), config.value.as_ref().map(StrBytes::as_str));
+            let (name, value) = (
+                config.name.as_str(),
+                config.value.as_ref().map(StrBytes::as_str),
+            );
             limits::check_value(value.unwrap_or_default())?;
             configs.insert(name.to_owned(), value.unwrap_or_default().to_owned());
         }
         check_topic_configs(&self.config, &configs)
             .map_err(|error| (ErrorCode::InvalidConfig, error.to_string()))?;
         for (name, value) in &mut configs {
-            let normal = topic_config_kind(&self.config, name).map(|(kind, _)| kind.normalize(name, value));
+            let normal =
+                topic_config_kind(&self.config, name).map(|(kind, _)| kind.normalize(name, value));
             if let Some(Ok(normal)) = normal {
                 *value = normal;
             }
@@ -208,11 +270,16 @@ impl Controller {
         Ok(configs)
     }
 
-    fn automatic(&mut self, partitions: i32, replication: i16) -> Result<Vec<Vec<BrokerId>>, Refusal> {
+    fn automatic(
+        &mut self,
+        partitions: i32,
+        replication: i16,
+    ) -> Result<Vec<Vec<BrokerId>>, Refusal> {
         let replication = match replication {
             -1 => self.config.default_replication_factor(),
             count if count <= 0 => {
-                let message = "Replication factor must be larger than 0, or -1 to use the default value.";
+                let message =
+                    "Replication factor must be larger than 0, or -1 to use the default value.";
                 return Err((ErrorCode::InvalidReplicationFactor, message.to_owned()));
             }
             count => i64::from(count),
@@ -229,9 +296,16 @@ impl Controller {
     }
 
     /// Chooses replicas for `partitions` new partitions.
-    fn place(&mut self, partitions: usize, replication: usize) -> Result<Vec<Vec<BrokerId>>, Refusal> {
-        let (active, others): (Vec<BrokerId>, Vec<BrokerId>) =
-            self.image.brokers().map(|(id, _)| id).partition(|id| self.image.is_active(*id));
+    fn place(
+        &mut self,
+        partitions: usize,
+        replication: usize,
+    ) -> Result<Vec<Vec<BrokerId>>, Refusal> {
+        let (active, others): (Vec<BrokerId>, Vec<BrokerId>) = self
+            .image
+            .brokers()
+            .map(|(id, _)| id)
+            .partition(|id| self.image.is_active(*id));
         let registered = active.len() + others.len();
         if active.is_empty() {
             return Err((
@@ -245,7 +319,13 @@ impl Controller {
             );
             return Err((ErrorCode::InvalidReplicationFactor, message));
         }
-        Ok(place(partitions, replication, &active, &others, &mut self.rng))
+        Ok(place(
+            partitions,
+            replication,
+            &active,
+            &others,
+            &mut self.rng,
+        ))
     }
 
     fn assigned(&self, topic: &CreatableTopic) -> Result<Vec<Vec<BrokerId>>, Refusal> {
@@ -255,11 +335,16 @@ impl Controller {
         }
         let mut replicas = SortedMap::new();
         for assignment in &topic.assignments {
-            let ids: Vec<BrokerId> = assignment.broker_ids.iter().map(|id| BrokerId(id.0)).collect();
+            let ids: Vec<BrokerId> = assignment
+                .broker_ids
+                .iter()
+                .map(|id| BrokerId(id.0))
+                .collect();
             self.check_new(&ids)?;
             replicas.insert(assignment.partition_index, ids);
         }
-        if replicas.len() != topic.assignments.len() || !replicas.keys().copied().eq(0..replicas.len() as i32)
+        if replicas.len() != topic.assignments.len()
+            || !replicas.keys().copied().eq(0..replicas.len() as i32)
         {
             let message = "Partitions must be numbered from 0, each once.";
             return Err((ErrorCode::InvalidReplicaAssignment, message.to_owned()));
@@ -284,12 +369,14 @@ impl Controller {
     pub(super) fn check_assignment(&self, ids: &[BrokerId]) -> Result<(), Refusal> {
         let refused = |message: String| Err((ErrorCode::InvalidReplicaAssignment, message));
         if ids.is_empty() || ids.iter().collect::<SortedSet<_>>().len() != ids.len() {
-            return refused("An assignment must name at least one broker, and none twice.".to_owned());
+            return refused(
+                "An assignment must name at least one broker, and none twice.".to_owned(),
+            );
         }
         match ids.iter().find(|id| self.image.broker(**id).is_none()) {
-            Some(unknown) => {
-                refused(format!("The assignment includes broker {unknown}, which is not registered."))
-            }
+            Some(unknown) => refused(format!(
+                "The assignment includes broker {unknown}, which is not registered."
+            )),
             None => Ok(()),
         }
     }
@@ -311,7 +398,9 @@ impl Controller {
             *times.entry(key_of(state)).or_insert(0) += 1;
         }
         for (name, id) in times.keys() {
-            let found = name.as_ref().map_or(Some(*id), |name| self.image.topic_id(name));
+            let found = name
+                .as_ref()
+                .map_or(Some(*id), |name| self.image.topic_id(name));
             if let Some(found) = found {
                 *found_times.entry(found).or_insert(0) += 1;
             }
@@ -321,14 +410,18 @@ impl Controller {
         for state in states {
             let key = key_of(&state);
             // A topic that is named more than once in the same way gets one result.
-            let Some(count) = times.remove(&key) else { continue };
+            let Some(count) = times.remove(&key) else {
+                continue;
+            };
             let answer = DeletableTopicResult::default()
                 .with_name(state.name.clone())
                 .with_topic_id(state.topic_id)
                 .with_error_message(None);
             let refusal = match key {
                 (None, id) if id.0.is_nil() => Some("Neither topic name nor id were specified."),
-                (Some(_), id) if !id.0.is_nil() => Some("You may not specify both topic name and topic id."),
+                (Some(_), id) if !id.0.is_nil() => {
+                    Some("You may not specify both topic name and topic id.")
+                }
                 (Some(_), _) if count > 1 => Some("Duplicate topic name."),
                 (None, _) if count > 1 => Some("Duplicate topic id."),
                 _ => None,
@@ -340,11 +433,13 @@ impl Controller {
             responses.push(match deleted {
                 Ok((id, name)) => {
                     let name = StrBytes::from_string(name.to_string());
-                    answer.with_topic_id(id.0).with_name(Some(tabmq_protocol::messages::TopicName(name)))
+                    answer
+                        .with_topic_id(id.0)
+                        .with_name(Some(tabmq_protocol::messages::TopicName(name)))
                 }
-                Err((error, message)) => {
-                    answer.with_error_code(error.code()).with_error_message(words(message))
-                }
+                Err((error, message)) => answer
+                    .with_error_code(error.code())
+                    .with_error_message(words(message)),
             });
         }
         let response = DeleteTopicsResponse::default()
@@ -362,11 +457,20 @@ impl Controller {
         decision: &mut Decision,
     ) -> Result<(TopicId, TopicName), Refusal> {
         if !self.config.delete_topic_enable() {
-            return Err((ErrorCode::TopicDeletionDisabled, "Topic deletion is disabled.".to_owned()));
+            return Err((
+                ErrorCode::TopicDeletionDisabled,
+                "Topic deletion is disabled.".to_owned(),
+            ));
         }
-        let name = state.name.as_ref().map(|name| TopicName::from(name.as_str()));
+        let name = state
+            .name
+            .as_ref()
+            .map(|name| TopicName::from(name.as_str()));
         let (id, unknown) = match &name {
-            Some(name) => (self.image.topic_id(name), ErrorCode::UnknownTopicOrPartition),
+            Some(name) => (
+                self.image.topic_id(name),
+                ErrorCode::UnknownTopicOrPartition,
+            ),
             None => (Some(TopicId(state.topic_id)), ErrorCode::UnknownTopicId),
         };
         let found = id.and_then(|id| Some((id, self.image.topic(id)?)));
@@ -394,32 +498,45 @@ impl Controller {
             *times.entry(asked.name.as_str()).or_insert(0) += 1;
         }
         let partitions = request.topics.iter().filter_map(|asked| {
-            let (_, topic) = self.image.topic_named(&TopicName::from(asked.name.as_str()))?;
-            usize::try_from(asked.count).ok()?.checked_sub(topic.partitions.len())
+            let (_, topic) = self
+                .image
+                .topic_named(&TopicName::from(asked.name.as_str()))?;
+            usize::try_from(asked.count)
+                .ok()?
+                .checked_sub(topic.partitions.len())
         });
         let whole = limits::check_request(partitions.fold(0, usize::saturating_add));
         let mut results = Vec::new();
         for asked in &request.topics {
             // A name that occurs more than once gets one result.
-            let Some(count) = times.remove(asked.name.as_str()) else { continue };
-            let result =
-                CreatePartitionsTopicResult::default().with_name(asked.name.clone()).with_error_message(None);
+            let Some(count) = times.remove(asked.name.as_str()) else {
+                continue;
+            };
+            let result = CreatePartitionsTopicResult::default()
+                .with_name(asked.name.clone())
+                .with_error_message(None);
             let planned = whole.clone().and_then(|()| match count {
                 1 => self.more_partitions(asked).and_then(|planned| {
-                    self.spend(&mut allowance, planned.2.len()).map_err(exceeded)?;
+                    self.spend(&mut allowance, planned.2.len())
+                        .map_err(exceeded)?;
                     Ok(planned)
                 }),
-                _ => Err((ErrorCode::InvalidRequest, "Duplicate topic name.".to_owned())),
+                _ => Err((
+                    ErrorCode::InvalidRequest,
+                    "Duplicate topic name.".to_owned(),
+                )),
             });
             results.push(match planned {
-                Err((error, message)) => {
-                    result.with_error_code(error.code()).with_error_message(words(message))
-                }
+                Err((error, message)) => result
+                    .with_error_code(error.code())
+                    .with_error_message(words(message)),
                 Ok((id, first, replicas)) => {
                     if !request.validate_only {
                         let topic = TopicName::from(asked.name.as_str());
                         let partitions = asked.count as usize;
-                        decision.events.push(ClusterEvent::PartitionsCreated { topic, partitions });
+                        decision
+                            .events
+                            .push(ClusterEvent::PartitionsCreated { topic, partitions });
                         for (step, replicas) in replicas.into_iter().enumerate() {
                             let partition = PartitionIndex((first + step) as i32);
                             self.add_partition(id, partition, replicas, &mut decision);
@@ -442,10 +559,17 @@ impl Controller {
     ) -> Result<(TopicId, usize, Vec<Vec<BrokerId>>), Refusal> {
         let name = TopicName::from(asked.name.as_str());
         let Some((id, topic)) = self.image.topic_named(&name) else {
-            return Err((ErrorCode::UnknownTopicOrPartition, "The topic does not exist.".to_owned()));
+            return Err((
+                ErrorCode::UnknownTopicOrPartition,
+                "The topic does not exist.".to_owned(),
+            ));
         };
         let have = topic.partitions.len();
-        let replication = topic.partitions.values().next().map_or(1, |state| state.replicas.len());
+        let replication = topic
+            .partitions
+            .values()
+            .next()
+            .map_or(1, |state| state.replicas.len());
         let want = usize::try_from(asked.count).unwrap_or(0);
         if want <= have {
             let message = format!(
@@ -458,13 +582,20 @@ impl Controller {
             None => self.place(want - have, replication)?,
             Some(assignments) => {
                 if assignments.len() != want - have {
-                    let message =
-                        format!("{} new partition(s), but {} assignment(s).", want - have, assignments.len());
+                    let message = format!(
+                        "{} new partition(s), but {} assignment(s).",
+                        want - have,
+                        assignments.len()
+                    );
                     return Err((ErrorCode::InvalidReplicaAssignment, message));
                 }
                 let mut all = Vec::new();
                 for assignment in assignments {
-                    let ids: Vec<BrokerId> = assignment.broker_ids.iter().map(|id| BrokerId(id.0)).collect();
+                    let ids: Vec<BrokerId> = assignment
+                        .broker_ids
+                        .iter()
+                        .map(|id| BrokerId(id.0))
+                        .collect();
                     self.check_new(&ids)?;
                     all.push(ids);
                 }
@@ -479,7 +610,13 @@ impl Controller {
 
 /// The name or the id by which a request names a topic.
 fn key_of(state: &DeleteTopicState) -> (Option<TopicName>, TopicId) {
-    (state.name.as_ref().map(|name| TopicName::from(name.as_str())), TopicId(state.topic_id))
+    (
+        state
+            .name
+            .as_ref()
+            .map(|name| TopicName::from(name.as_str())),
+        TopicId(state.topic_id),
+    )
 }
 
 /// Checks that all partitions of a topic have the same number of replicas.
@@ -499,7 +636,12 @@ fn same_width(assignments: &[Vec<BrokerId>], replication: usize) -> Result<(), R
 
 impl Controller {
     /// Decides on a request of a client that has logged in as `user`, whose quotas apply.
-    pub fn serve_user(&mut self, user: &str, request: ControllerRequest, asked: Moment) -> Decision {
+    pub fn serve_user(
+        &mut self,
+        user: &str,
+        request: ControllerRequest,
+        asked: Moment,
+    ) -> Decision {
         let allowance = |strict_since| self.allowance(user, &asked, strict_since);
         match request {
             ControllerRequest::CreateTopics(request) => {
@@ -530,6 +672,10 @@ impl Serve<DeleteTopicsRequest, Moment, Decision> for Controller {
 
 impl Serve<CreatePartitionsRequest, Moment, Decision> for Controller {
     fn serve(&mut self, request: CreatePartitionsRequest, asked: Moment) -> Decision {
-        self.serve_user(ANONYMOUS, ControllerRequest::CreatePartitions(request), asked)
+        self.serve_user(
+            ANONYMOUS,
+            ControllerRequest::CreatePartitions(request),
+            asked,
+        )
     }
 }

@@ -182,14 +182,24 @@ impl Effects {
         timeout: Duration,
     ) -> RequestId {
         self.next_request += 1;
-        let id = RequestId { asker, number: self.next_request };
-        self.requests.push_back(PeerRequest { id, to, lane, body, timeout });
+        let id = RequestId {
+            asker,
+            number: self.next_request,
+        };
+        self.requests.push_back(PeerRequest {
+            id,
+            to,
+            lane,
+            body,
+            timeout,
+        });
         id
     }
 
     /// Answers a request.
     pub fn reply(&mut self, token: ReplyToken, response: impl Into<Response>) {
-        self.replies.push_back((token, Reply::Response(response.into())));
+        self.replies
+            .push_back((token, Reply::Response(response.into())));
     }
 
     /// Submits a storage operation. `user` gets the result.
@@ -202,7 +212,10 @@ impl Effects {
 
     /// True if there is no output.
     pub fn is_empty(&self) -> bool {
-        self.requests.is_empty() && self.replies.is_empty() && self.ios.is_empty() && self.events.is_empty()
+        self.requests.is_empty()
+            && self.replies.is_empty()
+            && self.ios.is_empty()
+            && self.events.is_empty()
     }
 
     /// Emits an event for the page.
@@ -249,7 +262,10 @@ pub struct Turn<'a> {
 impl Turn<'_> {
     /// The same turn, for a function that takes it by value.
     pub fn reborrow(&mut self) -> Turn<'_> {
-        Turn { now: self.now, fx: self.fx }
+        Turn {
+            now: self.now,
+            fx: self.fx,
+        }
     }
 }
 

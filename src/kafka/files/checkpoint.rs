@@ -47,13 +47,20 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Vec<EpochStart>, (usize, Fault)> {
     let count = match lines.next() {
         Some((at, Some(line))) => match line.parse::<usize>() {
             Ok(count) => count,
-            Err(_) => return wrong(at, "the second line is to be the number of lines that follow"),
+            Err(_) => {
+                return wrong(
+                    at,
+                    "the second line is to be the number of lines that follow",
+                );
+            }
         },
         _ => return wrong(end.min(VERSION.len() + 1), "the second line is cut short"),
     };
     let mut epochs: Vec<EpochStart> = Vec::new();
     for (at, line) in lines {
-        let Some(line) = line else { return wrong(at, "the last line is cut short") };
+        let Some(line) = line else {
+            return wrong(at, "the last line is cut short");
+        };
         let numbers = line.split_once(' ').and_then(|(epoch, start)| {
             let (epoch, start) = (epoch.parse::<i32>().ok()?, start.parse::<i64>().ok()?);
             (epoch >= 0 && start >= 0).then_some((LeaderEpoch(epoch), Offset(start)))
@@ -61,7 +68,10 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Vec<EpochStart>, (usize, Fault)> {
         let Some((epoch, start)) = numbers else {
             return wrong(at, "a line is to be an epoch and a start offset");
         };
-        if epochs.last().is_some_and(|last| last.epoch >= epoch || last.start >= start) {
+        if epochs
+            .last()
+            .is_some_and(|last| last.epoch >= epoch || last.start >= start)
+        {
             return wrong(at, "epochs and their start offsets are to ascend");
         }
         if epochs.len() == count {
@@ -80,7 +90,10 @@ mod tests {
     use super::*;
 
     fn entry(epoch: i32, start: i64) -> EpochStart {
-        EpochStart { epoch: LeaderEpoch(epoch), start: Offset(start) }
+        EpochStart {
+            epoch: LeaderEpoch(epoch),
+            start: Offset(start),
+        }
     }
 
     #[test]

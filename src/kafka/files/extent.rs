@@ -36,8 +36,12 @@ impl MissingSegment {
     /// The error, for the path of the file that shows it.
     pub fn coded(&self, file: &str) -> Coded {
         let (from, to) = (self.from, self.to.0 - 1);
-        let cause =
-            coded!("segmentMissing", "the segment with the offsets {from} to {to} is missing", from, to);
+        let cause = coded!(
+            "segmentMissing",
+            "the segment with the offsets {from} to {to} is missing",
+            from,
+            to
+        );
         coded!("file", "{file}, byte {at}", file, at = 0).because(cause)
     }
 }
@@ -56,11 +60,16 @@ impl Extent {
         for (index, (base, log)) in logs.iter().enumerate() {
             // Compaction, too, may leave a gap between segments. But it leaves no record without a key before the gap.
             if gap.is_none() && *base > end && (is_dense || latest.clone().is_some_and(lacks_key)) {
-                gap = Some(MissingSegment { before: Some(index), from: end, to: *base });
+                gap = Some(MissingSegment {
+                    before: Some(index),
+                    from: end,
+                    to: *base,
+                });
             }
             end = end.max(*base);
             for (header, range) in headers(log, 0) {
-                is_compacted |= header.next_offset().0.saturating_sub(end.0) > header.record_count.into();
+                is_compacted |=
+                    header.next_offset().0.saturating_sub(end.0) > header.record_count.into();
                 end = header.next_offset();
                 first_end.get_or_insert(end);
                 bytes += range.len() as u64;
@@ -70,19 +79,35 @@ impl Extent {
         }
         if let Some(checkpoint) = checkpoint {
             let epochs = checkpoint::parse(checkpoint).unwrap_or_default();
-            let missing = |from, to| MissingSegment { before: None, from, to };
-            let first = epochs.first().filter(|it| it.start < start).map(|it| missing(it.start, start));
-            let last = epochs.last().filter(|it| it.start > end).map(|it| missing(end, it.start));
+            let missing = |from, to| MissingSegment {
+                before: None,
+                from,
+                to,
+            };
+            let first = epochs
+                .first()
+                .filter(|it| it.start < start)
+                .map(|it| missing(it.start, start));
+            let last = epochs
+                .last()
+                .filter(|it| it.start > end)
+                .map(|it| missing(end, it.start));
             if let Some(missing) = first.or(gap.filter(|_| !is_compacted)).or(last) {
                 return Err(missing);
             }
         }
-        Ok(Self { end, first_end: first_end.unwrap_or(end), bytes, newest })
+        Ok(Self {
+            end,
+            first_end: first_end.unwrap_or(end),
+            bytes,
+            newest,
+        })
     }
 }
 
 fn lacks_key((log, batch): (&impl LogFile, std::ops::Range<usize>)) -> bool {
-    decode_records(&log.read(batch)).is_ok_and(|records| records.iter().any(|record| record.key.is_none()))
+    decode_records(&log.read(batch))
+        .is_ok_and(|records| records.iter().any(|record| record.key.is_none()))
 }
 
 #[cfg(test)]
@@ -96,17 +121,35 @@ mod tests {
     fn segment(base: i64, key: Option<&[u8]>) -> (Offset, Bytes) {
         let mut builder = BatchBuilder::new(BatchOptions::default());
         (0..2).for_each(|index| builder.push(base + index, key, None, &[]));
-        (Offset(base), [&base.to_be_bytes()[..], &builder.build()[8..]].concat().into())
+        (
+            Offset(base),
+            [&base.to_be_bytes()[..], &builder.build()[8..]]
+                .concat()
+                .into(),
+        )
     }
 
     #[test]
     fn the_extent_covers_all_files() {
         let logs = [segment(4, None), segment(6, None)];
         let bytes = (logs[0].1.len() + logs[1].1.len()) as u64;
-        let expected = Extent { end: Offset(8), first_end: Offset(6), bytes, newest: 7 };
+        let expected = Extent {
+            end: Offset(8),
+            first_end: Offset(6),
+            bytes,
+            newest: 7,
+        };
         assert_eq!(Extent::of(&logs, Some(b"0\n1\n0 4\n"), true), Ok(expected));
-        let empty = Extent { end: Offset(9), first_end: Offset(9), bytes: 0, newest: -1 };
-        assert_eq!(Extent::of(&[(Offset(9), Bytes::new())], Some(b"0\n0\n"), true), Ok(empty));
+        let empty = Extent {
+            end: Offset(9),
+            first_end: Offset(9),
+            bytes: 0,
+            newest: -1,
+        };
+        assert_eq!(
+            Extent::of(&[(Offset(9), Bytes::new())], Some(b"0\n0\n"), true),
+            Ok(empty)
+        );
     }
 
     #[test]
@@ -115,13 +158,24 @@ mod tests {
             let found = Extent::of(logs, Some(checkpoint.as_bytes()), is_dense).err();
             found.map(|it| (it.before, it.from.0, it.to.0))
         };
-        let (keyless, keyed) =
-            ([0, 4].map(|base| segment(base, None)), [0, 4].map(|base| segment(base, Some(b"k"))));
-        assert_eq!(missing(&keyless, "0\n1\n0 0\n", false), Some((Some(1), 2, 4)));
+        let (keyless, keyed) = (
+            [0, 4].map(|base| segment(base, None)),
+            [0, 4].map(|base| segment(base, Some(b"k"))),
+        );
+        assert_eq!(
+            missing(&keyless, "0\n1\n0 0\n", false),
+            Some((Some(1), 2, 4))
+        );
         assert_eq!(missing(&keyed, "0\n1\n0 0\n", true), Some((Some(1), 2, 4)));
         assert_eq!(missing(&keyed, "0\n1\n0 0\n", false), None);
-        assert_eq!(missing(&keyed[1..], "0\n1\n0 0\n", false), Some((None, 0, 4)));
-        assert_eq!(missing(&keyed[..1], "0\n2\n0 0\n1 5\n", false), Some((None, 2, 5)));
+        assert_eq!(
+            missing(&keyed[1..], "0\n1\n0 0\n", false),
+            Some((None, 0, 4))
+        );
+        assert_eq!(
+            missing(&keyed[..1], "0\n2\n0 0\n1 5\n", false),
+            Some((None, 2, 5))
+        );
         assert!(Extent::of(&keyless, None, true).is_ok());
     }
 }

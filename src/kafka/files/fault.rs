@@ -72,14 +72,19 @@ pub enum Fault {
 
 impl FileError {
     pub(super) fn new(file: &str, at: usize, fault: Fault) -> Self {
-        Self { file: file.to_owned(), at: at as u64, fault }
+        Self {
+            file: file.to_owned(),
+            at: at as u64,
+            fault,
+        }
     }
 }
 
 impl FileError {
     /// The code, the values and the sentence.
     pub fn coded(&self) -> Coded {
-        coded!("file", "{file}, byte {at}", file = self.file, at = self.at).because(self.fault.coded())
+        coded!("file", "{file}, byte {at}", file = self.file, at = self.at)
+            .because(self.fault.coded())
     }
 }
 
@@ -94,16 +99,30 @@ impl Fault {
     pub fn coded(&self) -> Coded {
         match self {
             Fault::NoLog => coded!("noLog", "there is no .log file among these files"),
-            Fault::ForeignPath => coded!("foreignPath", "not a path of Kafka's (<topic>-<partition>/<file>)"),
+            Fault::ForeignPath => coded!(
+                "foreignPath",
+                "not a path of Kafka's (<topic>-<partition>/<file>)"
+            ),
             Fault::ForeignFile => {
-                coded!("foreignFile", "not a file that Kafka keeps in a partition's directory")
+                coded!(
+                    "foreignFile",
+                    "not a file that Kafka keeps in a partition's directory"
+                )
             }
             Fault::OtherTopic(topic) => {
-                coded!("otherTopic", "of another topic than '{topic}', which came before", topic)
+                coded!(
+                    "otherTopic",
+                    "of another topic than '{topic}', which came before",
+                    topic
+                )
             }
             Fault::Twice => coded!("twice", "this file is there twice"),
             Fault::PartitionMissing(partition) => {
-                coded!("partitionMissing", "partition {partition} is missing before this one", partition)
+                coded!(
+                    "partitionMissing",
+                    "partition {partition} is missing before this one",
+                    partition
+                )
             }
             Fault::BatchCut { claimed, left } => {
                 coded!(
@@ -140,10 +159,15 @@ impl Fault {
             Fault::IndexWithoutLog => coded!("indexAlone", "an index without its .log"),
             Fault::EntryCut => coded!("entryCut", "the last entry is cut short"),
             Fault::EntryNotAscending => {
-                coded!("entryNotAfter", "the entry does not come after the one before")
+                coded!(
+                    "entryNotAfter",
+                    "the entry does not come after the one before"
+                )
             }
             Fault::EntryDiffersFromLog => coded!("entryWrong", "the entry does not fit the .log"),
-            Fault::CheckpointMalformed(what) => coded!("checkpointMalformed", "{detail}", detail = what),
+            Fault::CheckpointMalformed(what) => {
+                coded!("checkpointMalformed", "{detail}", detail = what)
+            }
         }
     }
 }

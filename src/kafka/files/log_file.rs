@@ -41,12 +41,15 @@ pub(super) fn headers(
 ) -> impl Iterator<Item = (BatchHeader, Range<usize>)> {
     let (size, mut piece, mut piece_at) = (log.size(), Bytes::new(), at);
     std::iter::from_fn(move || {
-        let left = size.checked_sub(at).filter(|left| *left >= BATCH_HEADER_BYTES)?;
+        let left = size
+            .checked_sub(at)
+            .filter(|left| *left >= BATCH_HEADER_BYTES)?;
         if at - piece_at + BATCH_HEADER_BYTES > piece.len() {
             (piece, piece_at) = (log.read(at..at + left.min(READ_BYTES)), at);
         }
-        let header =
-            BatchHeader::parse(&piece[at - piece_at..]).ok().filter(|it| it.size_in_bytes() <= left)?;
+        let header = BatchHeader::parse(&piece[at - piece_at..])
+            .ok()
+            .filter(|it| it.size_in_bytes() <= left)?;
         let range = at..at + header.size_in_bytes();
         at = range.end;
         Some((header, range))
@@ -61,7 +64,11 @@ pub fn part_ends(log: &impl LogFile) -> Vec<usize> {
             ends.push(range.start);
             weight = 0;
         }
-        let factor = if header.compression() == Some(Compression::None) { 1 } else { COMPRESSED_WEIGHT };
+        let factor = if header.compression() == Some(Compression::None) {
+            1
+        } else {
+            COMPRESSED_WEIGHT
+        };
         weight = weight.saturating_add(range.len().saturating_mul(factor));
     }
     ends.push(log.size());
@@ -81,23 +88,33 @@ pub struct ImportStep {
 
 /// The steps of a checked file, from the position `at` on.
 pub fn import_steps(log: &impl LogFile, at: usize) -> impl Iterator<Item = ImportStep> {
-    let producer_of = |header: &BatchHeader| header.producer_id.filter(|_| header.is_transactional());
+    let producer_of =
+        |header: &BatchHeader| header.producer_id.filter(|_| header.is_transactional());
     let mut batches = headers(log, at).peekable();
     std::iter::from_fn(move || {
         loop {
             let (header, mut range) = batches.next()?;
             let producer = producer_of(&header);
             if !header.is_control() {
-                let continues =
-                    |(next, _): &(BatchHeader, _)| !next.is_control() && producer_of(next) == producer;
+                let continues = |(next, _): &(BatchHeader, _)| {
+                    !next.is_control() && producer_of(next) == producer
+                };
                 while let Some((_, next)) = batches.next_if(continues) {
                     range.end = next.end;
                 }
-                return Some(ImportStep { range, producer, commits: None });
+                return Some(ImportStep {
+                    range,
+                    producer,
+                    commits: None,
+                });
             }
             // Compaction may have removed the record of a marker.
             if let Some(marker) = TxnMarker::read(&header, &log.read(range.clone())) {
-                return Some(ImportStep { range, producer, commits: Some(marker.commit) });
+                return Some(ImportStep {
+                    range,
+                    producer,
+                    commits: Some(marker.commit),
+                });
             }
         }
     })
@@ -120,7 +137,11 @@ mod tests {
     #[test]
     fn every_cut_of_a_file_gives_its_whole_batches() {
         let sizes = [1, 3900, 1, 1, 5000, 30];
-        let log = Bytes::from(sizes.map(|size| batch(BatchOptions::default(), size)).concat());
+        let log = Bytes::from(
+            sizes
+                .map(|size| batch(BatchOptions::default(), size))
+                .concat(),
+        );
         for end in 0..=log.len() {
             let cut = log.slice(..end);
             assert!(headers(&cut, 0).eq(batches(&cut).flatten()), "cut at {end}");
@@ -136,8 +157,13 @@ mod tests {
         assert_eq!(part_ends(&log), [2 * large.len(), log.len()]);
         assert_eq!(part_ends(&Bytes::new()), [0]);
 
-        let compressed =
-            batch(BatchOptions { compression: Compression::Gzip, ..BatchOptions::default() }, 1000);
+        let compressed = batch(
+            BatchOptions {
+                compression: Compression::Gzip,
+                ..BatchOptions::default()
+            },
+            1000,
+        );
         let count = (PART_BYTES / COMPRESSED_WEIGHT).div_ceil(compressed.len());
         let log = Bytes::from(compressed.repeat(count + 1));
         assert_eq!(part_ends(&log), [count * compressed.len(), log.len()]);
@@ -147,9 +173,18 @@ mod tests {
     fn a_step_is_a_marker_or_the_consecutive_batches_of_one_producer() {
         let (id, epoch) = (ProducerId(5), ProducerEpoch(0));
         let plain = batch(BatchOptions::default(), 1);
-        let options =
-            BatchOptions { producer: Some((id, epoch, 0)), transactional: true, ..BatchOptions::default() };
-        let marker = |commit| TxnMarker { commit, coordinator_epoch: 0 }.batch(0, id, epoch);
+        let options = BatchOptions {
+            producer: Some((id, epoch, 0)),
+            transactional: true,
+            ..BatchOptions::default()
+        };
+        let marker = |commit| {
+            TxnMarker {
+                commit,
+                coordinator_epoch: 0,
+            }
+            .batch(0, id, epoch)
+        };
         let steps = [
             (plain.repeat(2), None, None),
             (batch(options, 1).repeat(3), Some(id), None),
@@ -159,11 +194,18 @@ mod tests {
         ];
         let (mut log, mut expected) = (Vec::new(), Vec::new());
         for (bytes, producer, commits) in steps {
-            expected.push(ImportStep { range: log.len()..log.len() + bytes.len(), producer, commits });
+            expected.push(ImportStep {
+                range: log.len()..log.len() + bytes.len(),
+                producer,
+                commits,
+            });
             log.extend(bytes);
         }
         let log = Bytes::from(log);
         assert_eq!(import_steps(&log, 0).collect::<Vec<_>>(), expected);
-        assert_eq!(import_steps(&log, expected[1].range.end).collect::<Vec<_>>(), expected[2..]);
+        assert_eq!(
+            import_steps(&log, expected[1].range.end).collect::<Vec<_>>(),
+            expected[2..]
+        );
     }
 }

@@ -58,7 +58,11 @@ impl FilePath {
             return Err(Fault::ForeignPath);
         }
         let topic = TopicName::from(topic);
-        Ok(FilePath { topic, partition: PartitionIndex(number), kind: kind(file)? })
+        Ok(FilePath {
+            topic,
+            partition: PartitionIndex(number),
+            kind: kind(file)?,
+        })
     }
 }
 
@@ -70,7 +74,9 @@ fn kind(file: &str) -> Result<FileKind, Fault> {
         return Ok(FileKind::Ignored);
     }
     let (base, ending) = file.split_once('.').ok_or(Fault::ForeignFile)?;
-    let base = number::<i64>(base).filter(|_| base.len() == 20).ok_or(Fault::ForeignFile)?;
+    let base = number::<i64>(base)
+        .filter(|_| base.len() == 20)
+        .ok_or(Fault::ForeignFile)?;
     match ending {
         "log" => Ok(FileKind::Log(Offset(base))),
         "index" => Ok(FileKind::OffsetIndex(Offset(base))),
@@ -83,7 +89,9 @@ fn kind(file: &str) -> Result<FileKind, Fault> {
 
 /// Parses a number of digits only, without a sign.
 fn number<N: std::str::FromStr>(text: &str) -> Option<N> {
-    text.parse().ok().filter(|_| text.bytes().all(|byte| byte.is_ascii_digit()))
+    text.parse()
+        .ok()
+        .filter(|_| text.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
 impl fmt::Display for FilePath {
@@ -115,7 +123,11 @@ mod tests {
             FileKind::LeaderEpochs,
             FileKind::Ignored,
         ] {
-            let path = FilePath { topic: TopicName::from("a-1.b_c"), partition: PartitionIndex(12), kind };
+            let path = FilePath {
+                topic: TopicName::from("a-1.b_c"),
+                partition: PartitionIndex(12),
+                kind,
+            };
             assert_eq!(FilePath::parse(&path.to_string()), Ok(path));
         }
         let path = FilePath::parse("backup/kafka-logs/orders-3/00000000000000000007.log").unwrap();

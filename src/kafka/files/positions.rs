@@ -22,18 +22,26 @@ pub struct QueuePosition {
 impl QueuePosition {
     /// The positions in some batches of the journal, in order.
     pub fn all_in(log: &Bytes) -> impl Iterator<Item = Self> {
-        let records =
-            batches(log).flatten().flat_map(|(_, at)| decode_records(&log.slice(at)).unwrap_or_default());
+        let records = batches(log)
+            .flatten()
+            .flat_map(|(_, at)| decode_records(&log.slice(at)).unwrap_or_default());
         records.filter_map(|record| Self::read(&record.key?, record.value.as_deref()))
     }
 
     /// `None` for the key of anything else.
     pub fn read(key: &[u8], value: Option<&[u8]>) -> Option<Self> {
         let mut key = key.strip_prefix(&[record::POSITION])?;
-        let (queue, partition) = (record::read_id(&mut key).ok()?, PartitionIndex(key.try_get_i32().ok()?));
+        let (queue, partition) = (
+            record::read_id(&mut key).ok()?,
+            PartitionIndex(key.try_get_i32().ok()?),
+        );
         let next = value.and_then(|value| record::read_position(&mut value.get(1..)?).ok());
         let next = next.map(|(offset, topic)| (TopicId(Uuid::from_u128(topic)), Offset(offset)));
-        key.is_empty().then_some(Self { queue, partition, next })
+        key.is_empty().then_some(Self {
+            queue,
+            partition,
+            next,
+        })
     }
 
     pub(crate) fn stored(key: &[u8], value: &[u8]) -> Option<Self> {
@@ -47,7 +55,8 @@ impl QueuePosition {
 
     /// The value of its record.
     pub fn value(&self) -> Option<Vec<u8>> {
-        self.next.map(|(topic, offset)| record::position(offset.0, topic.0.as_u128()))
+        self.next
+            .map(|(topic, offset)| record::position(offset.0, topic.0.as_u128()))
     }
 }
 
@@ -60,9 +69,17 @@ mod tests {
     #[test]
     fn positions_read_back_and_other_records_are_skipped() {
         let next = Some((TopicId(Uuid::from_u128(3 << 100)), Offset(1 << 40)));
-        let position = QueuePosition { queue: 7, partition: PartitionIndex(2), next };
+        let position = QueuePosition {
+            queue: 7,
+            partition: PartitionIndex(2),
+            next,
+        };
         let (key, value) = (position.key(), position.value().unwrap());
-        let (copy, other_kind, version_1) = ([&key[..], b"x"].concat(), [&[16], &key[1..]].concat(), [1; 9]);
+        let (copy, other_kind, version_1) = (
+            [&key[..], b"x"].concat(),
+            [&[16], &key[1..]].concat(),
+            [1; 9],
+        );
         let mut builder = BatchBuilder::new(BatchOptions::default());
         for (key, value) in [
             (Some(&key[..]), Some(&value[..])),
@@ -74,9 +91,17 @@ mod tests {
         ] {
             builder.push(0, key, value, &[]);
         }
-        let old =
-            QueuePosition { next: Some((TopicId(Uuid::nil()), Offset(0x0101_0101_0101_0101))), ..position };
-        let gone = QueuePosition { next: None, ..position };
-        assert_eq!(QueuePosition::all_in(&builder.build()).collect::<Vec<_>>(), [position, old, gone]);
+        let old = QueuePosition {
+            next: Some((TopicId(Uuid::nil()), Offset(0x0101_0101_0101_0101))),
+            ..position
+        };
+        let gone = QueuePosition {
+            next: None,
+            ..position
+        };
+        assert_eq!(
+            QueuePosition::all_in(&builder.build()).collect::<Vec<_>>(),
+            [position, old, gone]
+        );
     }
 }

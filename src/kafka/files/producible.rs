@@ -23,7 +23,9 @@ pub fn without(log: &Bytes, left_out: &SortedSet<Offset>) -> Bytes {
     if left_out.is_empty() {
         return log.clone();
     }
-    let kept = batches(log).flatten().filter(|(header, _)| !left_out.contains(&header.base_offset));
+    let kept = batches(log)
+        .flatten()
+        .filter(|(header, _)| !left_out.contains(&header.base_offset));
     let kept: Vec<&[u8]> = kept.filter_map(|(_, at)| log.get(at)).collect();
     kept.concat().into()
 }
@@ -40,16 +42,29 @@ pub fn rewrite(batch: &Bytes) -> Result<Option<Rewritten>, BatchError> {
     let header = BatchHeader::parse(batch)?;
     let records = decode_records(batch)?;
     let compression = header.compression().unwrap_or_default();
-    let mut builder = BatchBuilder::new(BatchOptions { compression, ..BatchOptions::default() });
+    let mut builder = BatchBuilder::new(BatchOptions {
+        compression,
+        ..BatchOptions::default()
+    });
     let mut next: Option<Offset> = None;
     let mut offsets_kept = true;
     for (index, record) in records.iter().enumerate() {
         if next.is_some_and(|next| record.offset < next) {
-            return Err(BatchError::Records("the offsets of the records do not ascend"));
+            return Err(BatchError::Records(
+                "the offsets of the records do not ascend",
+            ));
         }
         next = Some(record.offset.plus(1));
         offsets_kept &= record.offset == header.base_offset.plus(index as i64);
-        builder.push(record.timestamp, record.key.as_deref(), record.value.as_deref(), &record.headers);
+        builder.push(
+            record.timestamp,
+            record.key.as_deref(),
+            record.value.as_deref(),
+            &record.headers,
+        );
     }
-    Ok((!builder.is_empty()).then(|| Rewritten { bytes: builder.build(), offsets_kept }))
+    Ok((!builder.is_empty()).then(|| Rewritten {
+        bytes: builder.build(),
+        offsets_kept,
+    }))
 }

@@ -5,7 +5,9 @@ use bytes::Bytes;
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::{LeaderEpoch, Offset, PartitionIndex, ProducerId, TopicName};
-use tabmq_protocol::batch::{BATCH_HEADER_BYTES, BatchError, BatchHeader, MAGIC_AT, validate_stored};
+use tabmq_protocol::batch::{
+    BATCH_HEADER_BYTES, BatchError, BatchHeader, MAGIC_AT, validate_stored,
+};
 use tabmq_protocol::marker::TxnMarker;
 use tabmq_protocol::records::check_records;
 
@@ -85,7 +87,10 @@ impl TopicReader {
     /// A reader that does not check the index files. It therefore keeps nothing for each batch outside transactions.
     #[doc(hidden)]
     pub fn without_indexes() -> Self {
-        Self { ignores_indexes: true, ..Self::default() }
+        Self {
+            ignores_indexes: true,
+            ..Self::default()
+        }
     }
 
     /// Reads one file. After an error, the reader cannot be used any more.
@@ -113,7 +118,8 @@ impl TopicReader {
                 if !twice {
                     let (_, places) = files.logs.entry(base).or_insert((given, Vec::new()));
                     let log = bytes.slice(..log_end(bytes));
-                    let largest = read_log(base, from, &log, places, self.ignores_indexes).map_err(wrong)?;
+                    let largest =
+                        read_log(base, from, &log, places, self.ignores_indexes).map_err(wrong)?;
                     self.batch_bytes_max = self.batch_bytes_max.max(largest);
                 }
                 twice
@@ -121,7 +127,10 @@ impl TopicReader {
             FileKind::OffsetIndex(_) | FileKind::TimeIndex(_) if self.ignores_indexes => false,
             FileKind::OffsetIndex(base) => {
                 let entries = parse_offsets(base, bytes).map_err(wrong)?;
-                files.offset_indexes.insert(base, (given, entries)).is_some()
+                files
+                    .offset_indexes
+                    .insert(base, (given, entries))
+                    .is_some()
             }
             FileKind::TimeIndex(base) => {
                 let entries = parse_times(base, bytes).map_err(wrong)?;
@@ -134,7 +143,11 @@ impl TopicReader {
             // An import finds aborted transactions by their markers.
             FileKind::TxnIndex(_) | FileKind::Ignored => false,
         };
-        if twice { Err(wrong((0, Fault::Twice))) } else { Ok(()) }
+        if twice {
+            Err(wrong((0, Fault::Twice)))
+        } else {
+            Ok(())
+        }
     }
 
     /// Call this after the last file. Checks that the files fit each other.
@@ -143,15 +156,28 @@ impl TopicReader {
         for (number, files) in &self.partitions {
             let expected = PartitionIndex(partitions.len() as i32);
             if *number != expected {
-                return Err(FileError::new(&files.first_path, 0, Fault::PartitionMissing(expected)));
+                return Err(FileError::new(
+                    &files.first_path,
+                    0,
+                    Fault::PartitionMissing(expected),
+                ));
             }
-            if files.logs.is_empty() && files.offset_indexes.is_empty() && files.time_indexes.is_empty() {
+            if files.logs.is_empty()
+                && files.offset_indexes.is_empty()
+                && files.time_indexes.is_empty()
+            {
                 return Err(FileError::new(&files.first_path, 0, Fault::NoLog));
             }
             partitions.push(files.check()?);
         }
-        let topic = self.topic.ok_or_else(|| FileError::new("(no file)", 0, Fault::NoLog))?;
-        Ok(TopicFacts { topic, partitions, batch_bytes_max: self.batch_bytes_max })
+        let topic = self
+            .topic
+            .ok_or_else(|| FileError::new("(no file)", 0, Fault::NoLog))?;
+        Ok(TopicFacts {
+            topic,
+            partitions,
+            batch_bytes_max: self.batch_bytes_max,
+        })
     }
 }
 
@@ -159,13 +185,17 @@ impl TopicReader {
 /// closed. Kafka removes them when it starts, too.
 pub fn log_end(bytes: &[u8]) -> usize {
     let mut at = 0;
-    while let Some(header) = bytes.get(at..).and_then(|rest| BatchHeader::parse(rest).ok()) {
+    while let Some(header) = bytes
+        .get(at..)
+        .and_then(|rest| BatchHeader::parse(rest).ok())
+    {
         at += header.size_in_bytes();
     }
     // A few zeros could be the beginning of an incomplete batch. But a batch has a byte that is not zero at the latest
     // in its magic.
-    let is_padded =
-        bytes.get(at..).is_some_and(|rest| rest.len() > MAGIC_AT && rest.iter().all(|byte| *byte == 0));
+    let is_padded = bytes
+        .get(at..)
+        .is_some_and(|rest| rest.len() > MAGIC_AT && rest.iter().all(|byte| *byte == 0));
     if is_padded { at } else { bytes.len() }
 }
 
@@ -183,14 +213,24 @@ fn read_log(
         let rest = bytes.slice(at..);
         let left = rest.len();
         let header = BatchHeader::parse(&rest).map_err(|error| match error {
-            BatchError::CutShort if left < BATCH_HEADER_BYTES => {
-                (at, Fault::BatchCut { claimed: BATCH_HEADER_BYTES as u64, left: left as u64 })
-            }
+            BatchError::CutShort if left < BATCH_HEADER_BYTES => (
+                at,
+                Fault::BatchCut {
+                    claimed: BATCH_HEADER_BYTES as u64,
+                    left: left as u64,
+                },
+            ),
             error => (at, Fault::Batch(error)),
         })?;
         let size = header.size_in_bytes();
         if size > left {
-            return Err((at, Fault::BatchCut { claimed: size as u64, left: left as u64 }));
+            return Err((
+                at,
+                Fault::BatchCut {
+                    claimed: size as u64,
+                    left: left as u64,
+                },
+            ));
         }
         let batch = rest.slice(..size);
         let checked = match is_producible(&header) {
@@ -201,16 +241,28 @@ fn read_log(
         checked.map_err(|error| (at, Fault::Batch(error)))?;
         let marker = TxnMarker::read(&header, &batch);
         if header.is_control() && marker.is_none() && header.record_count > 0 {
-            return Err((at, Fault::Batch(BatchError::Records("a control record can't be read"))));
+            return Err((
+                at,
+                Fault::Batch(BatchError::Records("a control record can't be read")),
+            ));
         }
         let producer = header.producer_id.filter(|_| header.is_transactional());
         let expected = places.last().map_or(base, |before| before.last.plus(1));
         // No batch may end at the largest possible offset, because there is no next offset.
         let out_of_order = header.base_offset < expected || header.last_offset().0 == i64::MAX;
         if out_of_order || header.last_offset().0 - base.0 > i64::from(i32::MAX) {
-            return Err((at, Fault::OffsetNotAscending { base: header.base_offset, expected }));
+            return Err((
+                at,
+                Fault::OffsetNotAscending {
+                    base: header.base_offset,
+                    expected,
+                },
+            ));
         }
-        if let Some(before) = places.last().filter(|before| before.epoch > header.partition_leader_epoch) {
+        if let Some(before) = places
+            .last()
+            .filter(|before| before.epoch > header.partition_leader_epoch)
+        {
             return Err((at, Fault::EpochWentBack(before.epoch)));
         }
         let place = BatchPlace {
@@ -239,7 +291,13 @@ impl Files {
     fn check(&self) -> Result<PartitionFacts, FileError> {
         let start = self.logs.keys().next().copied().unwrap_or_default();
         let left_out = self.left_out();
-        let mut facts = PartitionFacts { logs: Vec::new(), start, records: 0, end: None, left_out };
+        let mut facts = PartitionFacts {
+            logs: Vec::new(),
+            start,
+            records: 0,
+            end: None,
+            left_out,
+        };
         let mut before: Option<BatchPlace> = None;
         for (path, batches) in self.logs.values() {
             for batch in batches {
@@ -254,7 +312,8 @@ impl Files {
         }
         for (base, (path, entries)) in &self.offset_indexes {
             check_entries(path, entries, 8, self.logs.get(base), |entry, batches| {
-                let found = batches.binary_search_by_key(&(entry.position as usize), |batch| batch.at);
+                let found =
+                    batches.binary_search_by_key(&(entry.position as usize), |batch| batch.at);
                 let batch = found.ok().and_then(|index| batches.get(index));
                 // Older versions of Kafka write the last offset of several batches that were appended together.
                 let end = batches.last().map(|batch| batch.last);
@@ -264,7 +323,9 @@ impl Files {
         for (base, (path, entries)) in &self.time_indexes {
             check_entries(path, entries, 12, self.logs.get(base), |entry, batches| {
                 let index = batches.partition_point(|batch| batch.last < entry.offset);
-                let batch = batches.get(index).filter(|batch| batch.base <= entry.offset);
+                let batch = batches
+                    .get(index)
+                    .filter(|batch| batch.base <= entry.offset);
                 batch.is_some_and(|batch| batch.max_timestamp == entry.timestamp)
             })?;
         }
@@ -277,12 +338,17 @@ impl Files {
         let mut parts: Vec<Option<Offset>> = Vec::new();
         let mut open: SortedMap<ProducerId, Vec<usize>> = SortedMap::new();
         for batch in self.logs.values().flat_map(|(_, batches)| batches) {
-            let Some(TxnPart { producer, marker }) = batch.txn else { continue };
+            let Some(TxnPart { producer, marker }) = batch.txn else {
+                continue;
+            };
             match marker {
                 None => open.entry(producer).or_default().push(parts.len()),
                 Some(marker) => {
                     let records = open.remove(&producer).unwrap_or_default();
-                    records.into_iter().filter(|_| marker.commit).for_each(|index| parts[index] = None);
+                    records
+                        .into_iter()
+                        .filter(|_| marker.commit)
+                        .for_each(|index| parts[index] = None);
                 }
             }
             parts.push(Some(batch.base));
@@ -300,7 +366,10 @@ impl Files {
         if let Some(before) = before {
             let expected = before.last.plus(1);
             if batch.base < expected {
-                return wrong(Fault::OffsetNotAscending { base: batch.base, expected });
+                return wrong(Fault::OffsetNotAscending {
+                    base: batch.base,
+                    expected,
+                });
             }
             if batch.epoch < before.epoch {
                 return wrong(Fault::EpochWentBack(before.epoch));
@@ -311,7 +380,10 @@ impl Files {
         let begun = noted.partition_point(|epoch| epoch.start <= batch.base);
         match begun.checked_sub(1).and_then(|last| noted.get(last)) {
             Some(noted) if batch.epoch >= LeaderEpoch(0) && noted.epoch != batch.epoch => {
-                wrong(Fault::EpochDiffers { batch: batch.epoch, checkpoint: noted.epoch })
+                wrong(Fault::EpochDiffers {
+                    batch: batch.epoch,
+                    checkpoint: noted.epoch,
+                })
             }
             _ => Ok(()),
         }
@@ -325,9 +397,15 @@ fn check_entries<E>(
     log: Option<&(String, Vec<BatchPlace>)>,
     fits: impl Fn(&E, &[BatchPlace]) -> bool,
 ) -> Result<(), FileError> {
-    let Some((_, batches)) = log else { return Err(FileError::new(path, 0, Fault::IndexWithoutLog)) };
+    let Some((_, batches)) = log else {
+        return Err(FileError::new(path, 0, Fault::IndexWithoutLog));
+    };
     match entries.iter().position(|entry| !fits(entry, batches)) {
-        Some(index) => Err(FileError::new(path, index * entry_bytes, Fault::EntryDiffersFromLog)),
+        Some(index) => Err(FileError::new(
+            path,
+            index * entry_bytes,
+            Fault::EntryDiffersFromLog,
+        )),
         None => Ok(()),
     }
 }
@@ -349,8 +427,14 @@ mod tests {
         let [(all, exact), (few, merged)] =
             [TopicReader::default(), TopicReader::without_indexes()].map(|mut reader| {
                 reader.read("a-0/00000000000000000000.log", &log).unwrap();
-                let logs = reader.partitions.values().flat_map(|files| files.logs.values());
-                (logs.map(|(_, places)| places.len()).sum::<usize>(), reader.finish().unwrap())
+                let logs = reader
+                    .partitions
+                    .values()
+                    .flat_map(|files| files.logs.values());
+                (
+                    logs.map(|(_, places)| places.len()).sum::<usize>(),
+                    reader.finish().unwrap(),
+                )
             });
         assert_eq!((all, few, exact.partitions[0].records), (4, 1, 8));
         assert_eq!(merged, exact);

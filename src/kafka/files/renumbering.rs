@@ -35,12 +35,22 @@ impl<L: LogFile> Renumbering<L> {
     pub fn new(logs: Vec<L>, left_out: &SortedSet<Offset>) -> Self {
         let (mut batches, mut next) = (Vec::<Batch>::new(), 0);
         for (log, file) in logs.iter().enumerate() {
-            for (header, bytes) in headers(file, 0).filter(|(it, _)| !left_out.contains(&it.base_offset)) {
+            for (header, bytes) in
+                headers(file, 0).filter(|(it, _)| !left_out.contains(&it.base_offset))
+            {
                 let new_offsets = next..next + i64::from(header.record_count);
                 next = new_offsets.end;
                 let offsets = header.base_offset.0..header.next_offset().0;
-                let batch = Batch { log, bytes, offsets, new_offsets };
-                match batches.last_mut().filter(|run| run.offsets.end == batch.offsets.start) {
+                let batch = Batch {
+                    log,
+                    bytes,
+                    offsets,
+                    new_offsets,
+                };
+                match batches
+                    .last_mut()
+                    .filter(|run| run.offsets.end == batch.offsets.start)
+                {
                     Some(run) if !run.has_gaps() && !batch.has_gaps() => {
                         (run.offsets.end, run.new_offsets.end) = (batch.offsets.end, next);
                     }
@@ -53,8 +63,18 @@ impl<L: LogFile> Renumbering<L> {
 
     /// The number of imported records below an old offset.
     pub fn new_offset(&self, Offset(offset): Offset) -> Offset {
-        let below = &self.batches[..self.batches.partition_point(|batch| batch.offsets.start < offset)];
-        let Some(batch @ Batch { log, bytes, offsets, new_offsets }) = below.last() else {
+        let below = &self.batches[..self
+            .batches
+            .partition_point(|batch| batch.offsets.start < offset)];
+        let Some(
+            batch @ Batch {
+                log,
+                bytes,
+                offsets,
+                new_offsets,
+            },
+        ) = below.last()
+        else {
             return Offset::ZERO;
         };
         if offset >= offsets.end {
@@ -65,7 +85,13 @@ impl<L: LogFile> Renumbering<L> {
         }
         // Compaction has removed some of the batch's records.
         let records = decode_records(&self.logs[*log].read(bytes.clone())).unwrap_or_default();
-        Offset(new_offsets.start + records.iter().filter(|record| record.offset.0 < offset).count() as i64)
+        Offset(
+            new_offsets.start
+                + records
+                    .iter()
+                    .filter(|record| record.offset.0 < offset)
+                    .count() as i64,
+        )
     }
 }
 

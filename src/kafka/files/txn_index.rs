@@ -16,9 +16,14 @@ pub(super) struct TxnIndex {
 
 impl TxnIndex {
     pub fn note(&mut self, header: &BatchHeader, batch: &[u8]) {
-        let Some(producer) = header.producer_id.filter(|_| header.is_transactional()) else { return };
+        let Some(producer) = header.producer_id.filter(|_| header.is_transactional()) else {
+            return;
+        };
         let offset = header.base_offset.0;
-        match (self.open.iter().position(|(id, _)| *id == producer.0), TxnMarker::read(header, batch)) {
+        match (
+            self.open.iter().position(|(id, _)| *id == producer.0),
+            TxnMarker::read(header, batch),
+        ) {
             (None, _) if !header.is_control() => self.open.push((producer.0, offset)),
             (Some(at), Some(marker)) => {
                 let (_, first) = self.open.remove(at);

@@ -88,7 +88,10 @@ impl PartitionWriter {
             }
             let batch = fetched.get(range.clone()).unwrap_or_default();
             validate_stored(batch)?;
-            let rolls = self.segment.as_ref().is_some_and(|segment| !self.has_room(segment, &header));
+            let rolls = self
+                .segment
+                .as_ref()
+                .is_some_and(|segment| !self.has_room(segment, &header));
             if rolls || run.end != range.start {
                 pieces.extend(self.piece(fetched, run));
                 run = range.start..range.start;
@@ -109,21 +112,34 @@ impl PartitionWriter {
         let mut pieces = Vec::new();
         if self.segment.is_none() {
             self.segment = Some(Segment::new(self.next));
-            pieces.push(Piece { path: self.path(FileKind::Log(self.next)), bytes: Bytes::new() });
+            pieces.push(Piece {
+                path: self.path(FileKind::Log(self.next)),
+                bytes: Bytes::new(),
+            });
         }
         pieces.extend(self.close_segment());
         let epochs = Bytes::from(checkpoint::write(&self.epochs));
-        pieces.push(Piece { path: self.path(FileKind::LeaderEpochs), bytes: epochs });
+        pieces.push(Piece {
+            path: self.path(FileKind::LeaderEpochs),
+            bytes: epochs,
+        });
         pieces
     }
 
     fn path(&self, kind: FileKind) -> FilePath {
-        FilePath { topic: self.topic.clone(), partition: self.partition, kind }
+        FilePath {
+            topic: self.topic.clone(),
+            partition: self.partition,
+            kind,
+        }
     }
 
     fn piece(&self, fetched: &Bytes, run: std::ops::Range<usize>) -> Option<Piece> {
         let segment = self.segment.as_ref().filter(|_| !run.is_empty())?;
-        Some(Piece { path: self.path(FileKind::Log(segment.base)), bytes: fetched.slice(run) })
+        Some(Piece {
+            path: self.path(FileKind::Log(segment.base)),
+            bytes: fetched.slice(run),
+        })
     }
 
     fn has_room(&self, segment: &Segment, header: &BatchHeader) -> bool {
@@ -141,23 +157,36 @@ impl PartitionWriter {
         // A file is named after the next offset, even if that record is gone: a gap between files looks like a lost file.
         let far = base.0 - self.next.0 > i64::from(i32::MAX / 2);
         let name = if far { base } else { base.min(self.next) };
-        self.segment.get_or_insert_with(|| Segment::new(name)).note(header);
+        self.segment
+            .get_or_insert_with(|| Segment::new(name))
+            .note(header);
         self.next = header.next_offset();
     }
 
     fn close_segment(&mut self) -> Vec<Piece> {
-        let Some(mut segment) = self.segment.take() else { return Vec::new() };
+        let Some(mut segment) = self.segment.take() else {
+            return Vec::new();
+        };
         segment.note_time();
         let base = segment.base;
         let offsets = write_offsets(base, &segment.offsets);
         let times = write_times(base, &segment.times);
         let mut pieces = vec![
-            Piece { path: self.path(FileKind::OffsetIndex(base)), bytes: offsets.into() },
-            Piece { path: self.path(FileKind::TimeIndex(base)), bytes: times.into() },
+            Piece {
+                path: self.path(FileKind::OffsetIndex(base)),
+                bytes: offsets.into(),
+            },
+            Piece {
+                path: self.path(FileKind::TimeIndex(base)),
+                bytes: times.into(),
+            },
         ];
         let aborted = std::mem::take(&mut self.transactions.entries);
         if !aborted.is_empty() {
-            pieces.push(Piece { path: self.path(FileKind::TxnIndex(base)), bytes: aborted.into() });
+            pieces.push(Piece {
+                path: self.path(FileKind::TxnIndex(base)),
+                bytes: aborted.into(),
+            });
         }
         pieces
     }
@@ -165,19 +194,33 @@ impl PartitionWriter {
 
 impl Segment {
     fn new(base: Offset) -> Segment {
-        Segment { base, bytes: 0, since_entry: 0, newest: None, offsets: Vec::new(), times: Vec::new() }
+        Segment {
+            base,
+            bytes: 0,
+            since_entry: 0,
+            newest: None,
+            offsets: Vec::new(),
+            times: Vec::new(),
+        }
     }
 
     /// Adds a batch to the indexes, as Kafka's `LogSegment.append` does.
     fn note(&mut self, header: &BatchHeader) {
         let (offset, timestamp) = (header.last_offset(), header.max_timestamp);
         // -1 means that the records have no timestamp.
-        if timestamp >= 0 && self.newest.is_none_or(|newest| newest.timestamp < timestamp) {
+        if timestamp >= 0
+            && self
+                .newest
+                .is_none_or(|newest| newest.timestamp < timestamp)
+        {
             self.newest = Some(TimeEntry { timestamp, offset });
         }
         if self.since_entry > INDEX_INTERVAL_BYTES {
             // The position fits into an i32: `has_room` ensures it.
-            self.offsets.push(OffsetEntry { offset, position: self.bytes as u32 });
+            self.offsets.push(OffsetEntry {
+                offset,
+                position: self.bytes as u32,
+            });
             self.note_time();
             self.since_entry = 0;
         }
@@ -188,6 +231,9 @@ impl Segment {
 
     fn note_time(&mut self) {
         let last = self.times.last().map(|entry| entry.timestamp);
-        self.times.extend(self.newest.filter(|newest| last.is_none_or(|last| last < newest.timestamp)));
+        self.times.extend(
+            self.newest
+                .filter(|newest| last.is_none_or(|last| last < newest.timestamp)),
+        );
     }
 }

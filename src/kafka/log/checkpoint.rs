@@ -17,18 +17,34 @@ impl PartitionLog {
 
     /// Takes a checkpoint at the log's end if one is due. The caller must queue the row, and begin a chunk.
     pub(super) fn take_checkpoint(&mut self) -> bool {
-        let Some(every) = self.checkpoint_bytes else { return false };
-        let (size, state) =
-            self.checkpoint.as_ref().map_or((0, 0), |last| (last.facts.size_bytes, last.producers.len()));
-        let Segment { producers_at_base, time_index, aborted, .. } = self.active();
-        let state =
-            state + producers_at_base.len() + size_of_val(&time_index[..]) + size_of_val(&aborted[..]);
-        let every = every.min(self.config.segment_bytes / 4).max(BYTES_PER_STATE_BYTE * state as u64);
+        let Some(every) = self.checkpoint_bytes else {
+            return false;
+        };
+        let (size, state) = self
+            .checkpoint
+            .as_ref()
+            .map_or((0, 0), |last| (last.facts.size_bytes, last.producers.len()));
+        let Segment {
+            producers_at_base,
+            time_index,
+            aborted,
+            ..
+        } = self.active();
+        let state = state
+            + producers_at_base.len()
+            + size_of_val(&time_index[..])
+            + size_of_val(&aborted[..]);
+        let every = every
+            .min(self.config.segment_bytes / 4)
+            .max(BYTES_PER_STATE_BYTE * state as u64);
         let facts = self.active().facts;
         let is_due = facts.size_bytes > size + every;
         if is_due {
-            self.checkpoint =
-                Some(Checkpoint { at: self.log_end, facts, producers: self.producers.encode() });
+            self.checkpoint = Some(Checkpoint {
+                at: self.log_end,
+                facts,
+                producers: self.producers.encode(),
+            });
         }
         is_due
     }
@@ -36,8 +52,15 @@ impl PartitionLog {
     /// The active segment's row.
     pub(super) fn open_row(&self) -> SegmentRow {
         let (active, checkpoint) = (self.active(), self.checkpoint.as_ref());
-        let epochs =
-            self.epochs.slice(active.base, checkpoint.map_or(active.base, |checkpoint| checkpoint.at));
-        active.encode_with(false, self.log_start, &epochs, checkpoint.cloned().map(Trailer::Checkpoint))
+        let epochs = self.epochs.slice(
+            active.base,
+            checkpoint.map_or(active.base, |checkpoint| checkpoint.at),
+        );
+        active.encode_with(
+            false,
+            self.log_start,
+            &epochs,
+            checkpoint.cloned().map(Trailer::Checkpoint),
+        )
     }
 }

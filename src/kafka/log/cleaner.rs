@@ -179,10 +179,15 @@ impl PartitionLog {
         }
         let waited = |first: i64| now.as_timestamp().saturating_sub(first);
         let overdue = match (rules.max_lag, oldest) {
-            (Some(max), Some(first)) => waited(first) > i64::try_from(max.as_millis()).unwrap_or(i64::MAX),
+            (Some(max), Some(first)) => {
+                waited(first) > i64::try_from(max.as_millis()).unwrap_or(i64::MAX)
+            }
             _ => false,
         };
-        (dirty > 0).then(|| Dirt { permille: (dirty * 1000 / (clean + dirty)) as u32, overdue })
+        (dirty > 0).then(|| Dirt {
+            permille: (dirty * 1000 / (clean + dirty)) as u32,
+            overdue,
+        })
     }
 
     /// True during a cleaning, and while the last slice of an ended one is being written.
@@ -206,7 +211,13 @@ impl PartitionLog {
     }
 
     /// As `begin_cleaning`, on a full storage.
-    pub fn begin_reclaiming(&mut self, now: Instant, high_watermark: Offset, budget: usize, how: Reclaiming) {
+    pub fn begin_reclaiming(
+        &mut self,
+        now: Instant,
+        high_watermark: Offset,
+        budget: usize,
+        how: Reclaiming,
+    ) {
         self.begin_passes(now, high_watermark, budget, Some(how));
     }
 
@@ -218,7 +229,9 @@ impl PartitionLog {
     }
 
     pub(super) fn is_reclaiming(&self) -> bool {
-        self.cleaning.as_ref().is_some_and(|cleaning| cleaning.reclaiming.is_some())
+        self.cleaning
+            .as_ref()
+            .is_some_and(|cleaning| cleaning.reclaiming.is_some())
     }
 
     fn begin_passes(
@@ -228,16 +241,24 @@ impl PartitionLog {
         budget: usize,
         reclaiming: Option<Reclaiming>,
     ) {
-        let Some(rules) = self.config.compaction.filter(|_| !self.is_cleaning() && self.is_settled()) else {
+        let Some(rules) = self
+            .config
+            .compaction
+            .filter(|_| !self.is_cleaning() && self.is_settled())
+        else {
             return;
         };
-        let to =
-            self.cleanable_end(now, high_watermark, reclaiming.map_or(rules.min_lag, |_| Duration::ZERO));
+        let to = self.cleanable_end(
+            now,
+            high_watermark,
+            reclaiming.map_or(rules.min_lag, |_| Duration::ZERO),
+        );
         let (noted_to, slice_bytes) = match reclaiming {
             None => (to, SLICE_BYTES),
             // A data folder frees a segment's file only when all its chunks are replaced.
             Some(_) => (
-                self.last_stable_offset(high_watermark).min(self.durable_end),
+                self.last_stable_offset(high_watermark)
+                    .min(self.durable_end),
                 (self.config.segment_bytes / 4 * 5).min(RECLAIM_SLICE_BYTES_MAX) as usize,
             ),
         };
@@ -249,15 +270,23 @@ impl PartitionLog {
         self.tail.evict_below(to);
         let ends: Vec<Offset> = self.segments.iter().skip(1).map(|next| next.base).collect();
         let mut dense = Vec::new();
-        for (segment, end) in
-            self.segments.iter_mut().zip(ends).filter(|(segment, _)| (from..to).contains(&segment.base))
+        for (segment, end) in self
+            .segments
+            .iter_mut()
+            .zip(ends)
+            .filter(|(segment, _)| (from..to).contains(&segment.base))
         {
             if !std::mem::replace(&mut segment.sparse, true) {
                 dense.push((segment.base, end));
             }
         }
-        let by_marker = |aborted: AbortedTxn| ((aborted.producer_id, aborted.marker), aborted.first);
-        let aborted = self.aborted_between(from, noted_to).into_iter().map(by_marker).collect();
+        let by_marker =
+            |aborted: AbortedTxn| ((aborted.producer_id, aborted.marker), aborted.first);
+        let aborted = self
+            .aborted_between(from, noted_to)
+            .into_iter()
+            .map(by_marker)
+            .collect();
         self.cleaned = None;
         self.cleaning = Some(Cleaning {
             aborted,
@@ -306,7 +335,9 @@ impl PartitionLog {
 
     /// Handles a slice that was read.
     pub(super) fn continue_cleaning(&mut self, chunks: &[Chunk]) {
-        let Some(mut cleaning) = self.cleaning.take() else { return };
+        let Some(mut cleaning) = self.cleaning.take() else {
+            return;
+        };
         let step = match cleaning.noting {
             true => cleaning.note(chunks, |base| self.is_sealed(base)),
             false => self.clean(&mut cleaning, chunks),
@@ -339,12 +370,24 @@ impl PartitionLog {
     pub(super) fn slice_rewritten(&mut self) {
         if let Some(Rewritten { segment, merged }) = self.rewritten.take() {
             // The log may have been truncated below this slice in the meantime.
-            let is_closed = |base| self.segments.iter().rev().skip(1).any(|known| known.base == base);
+            let is_closed = |base| {
+                self.segments
+                    .iter()
+                    .rev()
+                    .skip(1)
+                    .any(|known| known.base == base)
+            };
             if is_closed(segment.base) && merged.is_none_or(is_closed) {
                 self.segments.retain(|known| Some(known.base) != merged);
-                let at = self.segments.iter().position(|known| known.base == segment.base);
-                if let Some((at, next)) = at.and_then(|at| Some((at, self.segments.get(at + 1)?.base))) {
-                    self.queue.renew_row(&self.closed_row(&segment, next), merged);
+                let at = self
+                    .segments
+                    .iter()
+                    .position(|known| known.base == segment.base);
+                if let Some((at, next)) =
+                    at.and_then(|at| Some((at, self.segments.get(at + 1)?.base)))
+                {
+                    self.queue
+                        .renew_row(&self.closed_row(&segment, next), merged);
                     self.segments[at] = segment;
                 }
             }
@@ -357,19 +400,36 @@ impl PartitionLog {
     /// The base of the first segment after all known damage, or else that of the active one.
     fn cleanable_start(&self) -> Offset {
         // Another replica may yet show that a withheld transaction was committed.
-        let damage = self.damage.withheld.last().map(|txn| txn.marker).max(self.damage.uncleanable);
-        self.segments.iter().find(|segment| Some(segment.base) > damage).unwrap_or(self.active()).base
+        let damage = self
+            .damage
+            .withheld
+            .last()
+            .map(|txn| txn.marker)
+            .max(self.damage.uncleanable);
+        self.segments
+            .iter()
+            .find(|segment| Some(segment.base) > damage)
+            .unwrap_or(self.active())
+            .base
     }
 
     /// The first dirty offset.
     pub fn first_dirty(&self) -> Offset {
         let start = self.cleanable_start();
         let mut at = start;
-        for (index, segment) in self.segments.iter().enumerate().filter(|(_, segment)| segment.base >= start)
+        for (index, segment) in self
+            .segments
+            .iter()
+            .enumerate()
+            .filter(|(_, segment)| segment.base >= start)
         {
             let Some(to) = segment.cleaned_to else { break };
             at = to;
-            if self.segments.get(index + 1).is_none_or(|next| next.base > to) {
+            if self
+                .segments
+                .get(index + 1)
+                .is_none_or(|next| next.base > to)
+            {
                 break;
             }
         }
@@ -379,8 +439,12 @@ impl PartitionLog {
     fn cleanable_end(&self, now: Instant, high_watermark: Offset, min_lag: Duration) -> Offset {
         // A truncation writes the last chunk in memory again, so it must be the same as in storage.
         let stable = self.last_stable_offset(high_watermark);
-        let limit = stable.min(self.durable_end).min(self.tail.last().map_or(self.log_end, |c| c.base));
-        let young = now.as_timestamp().saturating_sub(i64::try_from(min_lag.as_millis()).unwrap_or(i64::MAX));
+        let limit = stable
+            .min(self.durable_end)
+            .min(self.tail.last().map_or(self.log_end, |c| c.base));
+        let young = now
+            .as_timestamp()
+            .saturating_sub(i64::try_from(min_lag.as_millis()).unwrap_or(i64::MAX));
         let mut end = self.first_base();
         for (segment, next) in self.segments.iter().zip(self.segments.iter().skip(1)) {
             let too_young =
@@ -395,18 +459,25 @@ impl PartitionLog {
 
     /// Does the second pass over one slice.
     fn clean(&mut self, cleaning: &mut Cleaning, chunks: &[Chunk]) -> Result<Step, BatchError> {
-        let Some(found) = self.segments.iter().rposition(|segment| segment.base <= cleaning.at) else {
+        let Some(found) = self
+            .segments
+            .iter()
+            .rposition(|segment| segment.base <= cleaning.at)
+        else {
             return Ok(Step::End);
         };
-        let (Some(known), Some(next)) = (self.segments.get(found), self.segments.get(found + 1)) else {
+        let (Some(known), Some(next)) = (self.segments.get(found), self.segments.get(found + 1))
+        else {
             return Ok(Step::End);
         };
         if known.base >= cleaning.to {
             return Ok(Step::End);
         }
         let end = next.base;
-        let mine: Vec<&Chunk> =
-            chunks.iter().filter(|chunk| chunk.base >= cleaning.at && chunk.base < end).collect();
+        let mine: Vec<&Chunk> = chunks
+            .iter()
+            .filter(|chunk| chunk.base >= cleaning.at && chunk.base < end)
+            .collect();
         if !self.compact_slice(cleaning, &mine, known.sealed)? {
             return Ok(Step::Read);
         }
@@ -417,7 +488,10 @@ impl PartitionLog {
         let beyond = chunks.iter().any(|chunk| chunk.base >= end);
         let slice_end = last_offset_of(&mine).filter(|_| !beyond).unwrap_or(end);
         let whole = slice_end >= end;
-        let mut segment = cleaning.segment.take().filter(|segment| segment.base == known.base);
+        let mut segment = cleaning
+            .segment
+            .take()
+            .filter(|segment| segment.base == known.base);
         let segment = segment.get_or_insert_with(|| Segment {
             facts: Default::default(),
             time_index: Vec::new(),
@@ -443,8 +517,10 @@ impl PartitionLog {
                 {
                     Compacted::Unchanged => bytes,
                     Compacted::Gone => {
-                        if let Some(at) =
-                            segment.aborted.iter().position(|aborted| aborted.marker == header.base_offset)
+                        if let Some(at) = segment
+                            .aborted
+                            .iter()
+                            .position(|aborted| aborted.marker == header.base_offset)
                         {
                             segment.aborted.remove(at);
                             self.aborts_forgotten += 1;
@@ -455,7 +531,8 @@ impl PartitionLog {
                     }
                     Compacted::Rewritten(new) => {
                         let left = BatchHeader::parse(&new)?.record_count;
-                        cleaning.records_removed += u64::from((header.record_count - left).unsigned_abs());
+                        cleaning.records_removed +=
+                            u64::from((header.record_count - left).unsigned_abs());
                         changed = true;
                         new
                     }
@@ -481,24 +558,54 @@ impl PartitionLog {
             }
             // The other sums in the row change when the whole segment is cleaned.
             let (before, after) = sizes_before;
-            let gone = (cleaning.bytes_before - before).saturating_sub(cleaning.bytes_after - after);
+            let gone =
+                (cleaning.bytes_before - before).saturating_sub(cleaning.bytes_after - after);
             let size_bytes = known.facts.size_bytes.saturating_sub(gone);
-            let facts = SegmentFacts { size_bytes, ..known.facts };
-            let smaller =
-                Segment { facts, sparse: segment.sparse, aborted: segment.aborted.clone(), ..known.clone() };
-            cleaning.dense.retain(|(base, _)| !smaller.sparse || *base != smaller.base);
+            let facts = SegmentFacts {
+                size_bytes,
+                ..known.facts
+            };
+            let smaller = Segment {
+                facts,
+                sparse: segment.sparse,
+                aborted: segment.aborted.clone(),
+                ..known.clone()
+            };
+            cleaning
+                .dense
+                .retain(|(base, _)| !smaller.sparse || *base != smaller.base);
             let rows = vec![self.closed_row(&smaller, end)];
-            let segment = Segment { sparse: true, ..smaller };
-            self.rewritten = Some(Rewritten { segment, merged: None });
-            return Ok(Step::Write(IoOp::Rewrite { log: self.id, from, to, chunks, rows, gone: Vec::new() }));
+            let segment = Segment {
+                sparse: true,
+                ..smaller
+            };
+            self.rewritten = Some(Rewritten {
+                segment,
+                merged: None,
+            });
+            return Ok(Step::Write(IoOp::Rewrite {
+                log: self.id,
+                from,
+                to,
+                chunks,
+                rows,
+                gone: Vec::new(),
+            }));
         }
-        let cleaned_to = if cleaning.is_quick() { known.cleaned_to } else { Some(cleaning.to.min(end)) };
+        let cleaned_to = if cleaning.is_quick() {
+            known.cleaned_to
+        } else {
+            Some(cleaning.to.min(end))
+        };
         if cleaning.reclaiming.is_some() && !changed && from == known.base {
             // A row for each segment of a long log would use up the reserve.
             self.segments[found].cleaned_to = cleaned_to;
             return Ok(Step::Read);
         }
-        let mut finished = Segment { cleaned_to, ..segment.clone() };
+        let mut finished = Segment {
+            cleaned_to,
+            ..segment.clone()
+        };
         let mut gone = Vec::new();
         if let Some(before) = found.checked_sub(1).and_then(|at| self.segments.get(at))
             && !cleaning.is_quick()
@@ -508,10 +615,22 @@ impl PartitionLog {
             gone.push(finished.base);
             finished = merged;
         }
-        cleaning.dense.retain(|(base, _)| *base != known.base && *base != finished.base);
+        cleaning
+            .dense
+            .retain(|(base, _)| *base != known.base && *base != finished.base);
         let rows = vec![self.closed_row(&finished, end)];
-        self.rewritten = Some(Rewritten { segment: finished, merged: gone.first().copied() });
-        Ok(Step::Write(IoOp::Rewrite { log: self.id, from, to, chunks, rows, gone }))
+        self.rewritten = Some(Rewritten {
+            segment: finished,
+            merged: gone.first().copied(),
+        });
+        Ok(Step::Write(IoOp::Rewrite {
+            log: self.id,
+            from,
+            to,
+            chunks,
+            rows,
+            gone,
+        }))
     }
 
     /// Compacts the batches of a slice. False if they are too much work for one step: the slice is then read again.
@@ -531,8 +650,11 @@ impl PartitionLog {
                 if meter.work() >= STEP_BYTES {
                     return Ok(false);
                 }
-                let producer = header.producer_id.and_then(|id| self.producers.producer(id));
-                let is_last = producer.is_some_and(|producer| producer.is_last(header.last_offset()));
+                let producer = header
+                    .producer_id
+                    .and_then(|id| self.producers.producer(id));
+                let is_last =
+                    producer.is_some_and(|producer| producer.is_last(header.last_offset()));
                 let compacted = cleaning.compact(&header, &chunk.bytes.slice(range), is_last)?;
                 cleaning.compacted.insert(header.base_offset, compacted);
             }
@@ -555,8 +677,9 @@ impl Cleaning {
     /// True if the compacted batches of a slice are smaller by a quarter.
     fn frees_much(&self, chunks: &[&Chunk], sealed: bool) -> bool {
         let (mut before, mut after) = (0, 0);
-        for (header, range) in
-            chunks.iter().flat_map(|chunk| stored_batches(chunk, sealed).map_while(Result::ok))
+        for (header, range) in chunks
+            .iter()
+            .flat_map(|chunk| stored_batches(chunk, sealed).map_while(Result::ok))
         {
             before += range.len();
             after += match self.compacted.get(&header.base_offset) {
@@ -573,15 +696,25 @@ impl Cleaning {
         let between = |from: Offset, to: Offset| to.0.saturating_sub(from.0).max(0);
         let (noted, cleaned) = match self.noting {
             true => (between(self.dirty_from, self.at.min(self.to)), 0),
-            false => (between(self.dirty_from, self.to), between(self.from, self.at)),
+            false => (
+                between(self.dirty_from, self.to),
+                between(self.from, self.at),
+            ),
         };
         let all = between(self.dirty_from, self.to) + between(self.from, self.to);
         let permille = (noted + cleaned).saturating_mul(1000) / all.max(1);
-        CleaningProgress { permille: permille.clamp(0, 999) as u32, to: self.to }
+        CleaningProgress {
+            permille: permille.clamp(0, 999) as u32,
+            to: self.to,
+        }
     }
 
     /// Does the first pass over one slice.
-    fn note(&mut self, chunks: &[Chunk], is_sealed: impl Fn(Offset) -> bool) -> Result<Step, BatchError> {
+    fn note(
+        &mut self,
+        chunks: &[Chunk],
+        is_sealed: impl Fn(Offset) -> bool,
+    ) -> Result<Step, BatchError> {
         let (before, meter) = (self.at, Meter::start());
         'slice: for chunk in chunks {
             for entry in stored_batches(chunk, is_sealed(chunk.base)) {
@@ -600,7 +733,8 @@ impl Cleaning {
                 }
                 // The buffer takes at least one batch, so that every cleaning makes progress.
                 if self.held > self.budget {
-                    (self.to, self.noted_to) = (self.to.min(header.base_offset), header.base_offset);
+                    (self.to, self.noted_to) =
+                        (self.to.min(header.base_offset), header.base_offset);
                     break 'slice;
                 }
                 if meter.work() >= STEP_BYTES {
@@ -615,7 +749,8 @@ impl Cleaning {
                         self.held += key.len() + KEY_OVERHEAD;
                     }
                     // Copied, because a reference would keep the whole slice in memory.
-                    self.keys.insert(Bytes::copy_from_slice(&key), record.offset);
+                    self.keys
+                        .insert(Bytes::copy_from_slice(&key), record.offset);
                 }
                 self.at = header.next_offset();
             }
@@ -642,7 +777,9 @@ impl Cleaning {
 
     /// True if the batch belongs to an aborted transaction.
     fn is_aborted(&self, header: &BatchHeader) -> bool {
-        let Some(id) = header.producer_id.filter(|_| header.is_transactional()) else { return false };
+        let Some(id) = header.producer_id.filter(|_| header.is_transactional()) else {
+            return false;
+        };
         let next = self.aborted.range((id, header.base_offset)..).next();
         next.is_some_and(|((of, _), first)| *of == id && *first <= header.base_offset)
     }
@@ -655,9 +792,14 @@ impl Cleaning {
     ) -> Result<Compacted, BatchError> {
         let tombstones = Tombstones {
             now: self.now.as_timestamp(),
-            retention_ms: i64::try_from(self.rules.delete_retention.as_millis()).unwrap_or(i64::MAX),
+            retention_ms: i64::try_from(self.rules.delete_retention.as_millis())
+                .unwrap_or(i64::MAX),
             // A quick cleaning may leave the record that a tombstone deletes.
-            below: if self.is_quick() || self.keeps_tombstones { Offset::ZERO } else { self.to },
+            below: if self.is_quick() || self.keeps_tombstones {
+                Offset::ZERO
+            } else {
+                self.to
+            },
         };
         let producer = header.producer_id.filter(|_| header.is_transactional());
         if let Some(id) = producer
@@ -681,7 +823,9 @@ impl Cleaning {
             self.kept_of.insert(id);
         }
         Ok(match compacted {
-            Compacted::Rewritten(new) if self.is_quick() => Compacted::Rewritten(without_horizon(&new)),
+            Compacted::Rewritten(new) if self.is_quick() => {
+                Compacted::Rewritten(without_horizon(&new))
+            }
             other => other,
         })
     }
@@ -701,7 +845,10 @@ fn without_horizon(batch: &[u8]) -> Bytes {
 
 fn last_offset_of(chunks: &[&Chunk]) -> Option<Offset> {
     let last = chunks.last()?;
-    stored_batches(last, false).map_while(Result::ok).last().map(|(header, _)| header.next_offset())
+    stored_batches(last, false)
+        .map_while(Result::ok)
+        .last()
+        .map(|(header, _)| header.next_offset())
 }
 
 /// Puts batches into as few chunks as possible.
@@ -716,5 +863,7 @@ fn pack(batches: Vec<(Offset, Bytes)>) -> Vec<Chunk> {
             _ => runs.push((base, bytes.len() + SEAL_BYTES_EACH, vec![bytes])),
         }
     }
-    runs.into_iter().map(|(base, _, run)| seal(base, run.iter())).collect()
+    runs.into_iter()
+        .map(|(base, _, run)| seal(base, run.iter()))
+        .collect()
 }

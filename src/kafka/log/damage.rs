@@ -39,7 +39,9 @@ impl Damage {
     /// Forgets the damage at and above `end`.
     pub fn truncate_from_end(&mut self, end: Offset) {
         self.holes.retain(|hole| hole.start < end);
-        self.holes.iter_mut().for_each(|hole| hole.end = hole.end.min(end));
+        self.holes
+            .iter_mut()
+            .for_each(|hole| hole.end = hole.end.min(end));
         self.without_rows.take_if(|offsets| offsets.start >= end);
         self.withheld.retain(|txn| txn.marker < end);
         self.uncleanable.take_if(|at| *at >= end);
@@ -49,7 +51,9 @@ impl Damage {
     /// Forgets the damage below `start`.
     pub fn truncate_from_start(&mut self, start: Offset) {
         self.holes.retain(|hole| hole.end > start);
-        self.holes.iter_mut().for_each(|hole| hole.start = hole.start.max(start));
+        self.holes
+            .iter_mut()
+            .for_each(|hole| hole.start = hole.start.max(start));
         self.without_rows.take_if(|offsets| offsets.end <= start);
         self.withheld.retain(|txn| txn.marker > start);
     }

@@ -51,11 +51,19 @@ pub(super) fn likely_end(mut bytes: &[u8], mut base: Offset) -> Offset {
     while let Some(head) = bytes.first_chunk::<BATCH_HEADER_BYTES>() {
         let mut head = *head;
         head[MAGIC_AT] = 2;
-        let Ok(header) = BatchHeader::parse(&head) else { break };
+        let Ok(header) = BatchHeader::parse(&head) else {
+            break;
+        };
         // A header has the number of its offsets twice, and the damage may be in either field.
-        let (offsets, records) = (i64::from(header.last_offset_delta) + 1, i64::from(header.record_count));
+        let (offsets, records) = (
+            i64::from(header.last_offset_delta) + 1,
+            i64::from(header.record_count),
+        );
         let is_plausible = |count: &i64| offsets == records || *count <= bytes.len() as i64;
-        let count = [offsets, records].into_iter().filter(is_plausible).fold(1, i64::max);
+        let count = [offsets, records]
+            .into_iter()
+            .filter(is_plausible)
+            .fold(1, i64::max);
         base = Offset(base.0.saturating_add(count));
         bytes = bytes.get(header.size_in_bytes()..).unwrap_or_default();
     }
@@ -65,8 +73,14 @@ pub(super) fn likely_end(mut bytes: &[u8], mut base: Offset) -> Offset {
 /// The offsets of these damaged bytes, if they are one batch that can't be a transaction marker.
 pub(super) fn lost_records(bytes: &[u8]) -> Option<Range<Offset>> {
     let header = BatchHeader::parse(bytes).ok()?;
-    let end = Offset(header.base_offset.0.checked_add(i64::from(header.last_offset_delta) + 1)?);
-    (header.size_in_bytes() == bytes.len() && bytes.len() != MARKER_BYTES).then_some(header.base_offset..end)
+    let end = Offset(
+        header
+            .base_offset
+            .0
+            .checked_add(i64::from(header.last_offset_delta) + 1)?,
+    );
+    (header.size_in_bytes() == bytes.len() && bytes.len() != MARKER_BYTES)
+        .then_some(header.base_offset..end)
 }
 
 /// The batches and the checksums of the seal, even if the seal's count or mark is damaged.
@@ -84,17 +98,28 @@ fn split_seal(bytes: &[u8]) -> (&[u8], Option<&[u8]>) {
 
 /// The valid batches that the seal lists, wherever they begin. So a batch within a record's value does not count.
 fn search(bytes: &[u8], sums: &[u8]) -> Vec<(BatchHeader, Range<usize>)> {
-    let sums: Vec<u32> = sums.as_chunks().0.iter().copied().map(u32::from_be_bytes).collect();
+    let sums: Vec<u32> = sums
+        .as_chunks()
+        .0
+        .iter()
+        .copied()
+        .map(u32::from_be_bytes)
+        .collect();
     let (mut found, mut at, mut end) = (Vec::new(), 0, 0);
     while at < bytes.len() {
         let is_listed = |batch: &&[u8]| {
             let (sum, left) = (sum(batch), sums.get(found.len()..).unwrap_or_default());
             // Damage to a header changes many bits of its checksum. If only one differs, the damage is in the seal.
-            let is_next = at == end && left.first().is_some_and(|next| (next ^ sum).count_ones() <= 1);
+            let is_next = at == end
+                && left
+                    .first()
+                    .is_some_and(|next| (next ^ sum).count_ones() <= 1);
             is_next || left.contains(&sum)
         };
         let rest = &bytes[at..];
-        let batch = BatchHeader::parse(rest).ok().and_then(|header| rest.get(..header.size_in_bytes()));
+        let batch = BatchHeader::parse(rest)
+            .ok()
+            .and_then(|header| rest.get(..header.size_in_bytes()));
         match batch.filter(is_listed).map(batch::validate_stored) {
             Some(Ok(header)) => {
                 end = at + header.size_in_bytes();
@@ -111,7 +136,9 @@ fn search(bytes: &[u8], sums: &[u8]) -> Vec<(BatchHeader, Range<usize>)> {
 fn follow(bytes: &[u8], sparse: bool) -> Vec<(BatchHeader, Range<usize>)> {
     let (mut found, mut next) = (Vec::new(), None);
     for (header, range) in batch::batches(bytes).map_while(Result::ok) {
-        let follows = next.take().is_none_or(|next| sparse || header.base_offset == next);
+        let follows = next
+            .take()
+            .is_none_or(|next| sparse || header.base_offset == next);
         if follows && batch::validate_stored(&bytes[range.clone()]).is_ok() {
             next = Some(header.next_offset());
             found.push((header, range));

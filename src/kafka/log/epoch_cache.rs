@@ -35,18 +35,30 @@ impl EpochCache {
 
     /// The epoch of the record at `offset`; at the log end offset, the latest epoch.
     pub fn epoch_at(&self, offset: Offset) -> Option<LeaderEpoch> {
-        self.entries.iter().rev().find(|entry| entry.start <= offset).map(|entry| entry.epoch)
+        self.entries
+            .iter()
+            .rev()
+            .find(|entry| entry.start <= offset)
+            .map(|entry| entry.epoch)
     }
 
     /// The answer to OffsetForLeaderEpoch: the largest known epoch at or below `requested`, and the exclusive end of
     /// its offsets. Below the first known epoch the answer is `requested` itself and the first known start, as in Kafka.
     /// `None` if `requested` is above the latest epoch, or there is no epoch.
-    pub fn end_offset_for(&self, requested: LeaderEpoch, log_end: Offset) -> Option<(LeaderEpoch, Offset)> {
+    pub fn end_offset_for(
+        &self,
+        requested: LeaderEpoch,
+        log_end: Offset,
+    ) -> Option<(LeaderEpoch, Offset)> {
         if self.latest()? == requested {
             return Some((requested, log_end));
         }
         let higher = self.entries.iter().find(|entry| entry.epoch > requested)?;
-        let floor = self.entries.iter().rev().find(|entry| entry.epoch <= requested);
+        let floor = self
+            .entries
+            .iter()
+            .rev()
+            .find(|entry| entry.epoch <= requested);
         Some((floor.map_or(requested, |entry| entry.epoch), higher.start))
     }
 
@@ -57,7 +69,11 @@ impl EpochCache {
 
     /// Forgets epochs that end at or below `start`; the one in effect at `start` now begins there.
     pub fn truncate_from_start(&mut self, start: Offset) {
-        let gone = self.entries.iter().take_while(|entry| entry.start <= start).count();
+        let gone = self
+            .entries
+            .iter()
+            .take_while(|entry| entry.start <= start)
+            .count();
         if let Some(last) = gone.checked_sub(1) {
             self.entries.drain(..last);
             if let Some(entry) = self.entries.first_mut() {
@@ -73,9 +89,13 @@ impl EpochCache {
 
     /// The epochs of the offsets from `from` (inclusive) to `to` (exclusive). The first one begins at `from`.
     pub fn slice(&self, from: Offset, to: Offset) -> Vec<EpochEntry> {
-        let mut slice = EpochCache { entries: self.entries.clone() };
+        let mut slice = EpochCache {
+            entries: self.entries.clone(),
+        };
         slice.truncate_from_start(from);
-        slice.entries.retain(|entry| entry.start < to || entry.start == from);
+        slice
+            .entries
+            .retain(|entry| entry.start < to || entry.start == from);
         slice.entries
     }
 
@@ -98,7 +118,9 @@ mod tests {
     }
 
     fn end(cache: &EpochCache, requested: i32, log_end: i64) -> Option<(i32, i64)> {
-        cache.end_offset_for(LeaderEpoch(requested), Offset(log_end)).map(|(e, o)| (e.0, o.0))
+        cache
+            .end_offset_for(LeaderEpoch(requested), Offset(log_end))
+            .map(|(e, o)| (e.0, o.0))
     }
 
     #[test]
@@ -121,7 +143,11 @@ mod tests {
     fn an_older_epoch_is_not_assigned_and_an_empty_one_is_replaced() {
         let cache = cache(&[(2, 6), (1, 9), (3, 8), (4, 8)]);
         assert_eq!(
-            cache.entries().iter().map(|e| (e.epoch.0, e.start.0)).collect::<Vec<_>>(),
+            cache
+                .entries()
+                .iter()
+                .map(|e| (e.epoch.0, e.start.0))
+                .collect::<Vec<_>>(),
             [(2, 6), (4, 8)]
         );
     }
@@ -138,21 +164,41 @@ mod tests {
         let mut cache = cache(&[(2, 6), (3, 8), (4, 11)]);
         cache.truncate_from_start(Offset(9));
         assert_eq!(
-            cache.entries().iter().map(|e| (e.epoch.0, e.start.0)).collect::<Vec<_>>(),
+            cache
+                .entries()
+                .iter()
+                .map(|e| (e.epoch.0, e.start.0))
+                .collect::<Vec<_>>(),
             [(3, 9), (4, 11)]
         );
         cache.truncate_from_start(Offset(20));
-        assert_eq!(cache.entries().iter().map(|e| (e.epoch.0, e.start.0)).collect::<Vec<_>>(), [(4, 20)]);
+        assert_eq!(
+            cache
+                .entries()
+                .iter()
+                .map(|e| (e.epoch.0, e.start.0))
+                .collect::<Vec<_>>(),
+            [(4, 20)]
+        );
     }
 
     #[test]
     fn a_slice_begins_with_the_epoch_in_effect() {
         let cache = cache(&[(2, 6), (3, 8), (4, 11)]);
         let slice = cache.slice(Offset(9), Offset(11));
-        assert_eq!(slice, [EpochEntry { epoch: LeaderEpoch(3), start: Offset(9) }]);
+        assert_eq!(
+            slice,
+            [EpochEntry {
+                epoch: LeaderEpoch(3),
+                start: Offset(9)
+            }]
+        );
         assert_eq!(
             cache.slice(Offset(11), Offset(11)),
-            [EpochEntry { epoch: LeaderEpoch(4), start: Offset(11) }]
+            [EpochEntry {
+                epoch: LeaderEpoch(4),
+                start: Offset(11)
+            }]
         );
         assert_eq!(cache.slice(Offset(0), Offset(5)), []);
     }

@@ -17,7 +17,12 @@ impl PartitionLog {
     /// The offset to which a replica must truncate to get rid of the damage that opening found: that of the first hole, or
     /// one below a segment that has lost its row. It may be below the log start offset.
     pub fn damaged_from(&self) -> Option<Offset> {
-        self.holes().first().into_iter().chain(&self.damage.without_rows).map(|offsets| offsets.start).min()
+        self.holes()
+            .first()
+            .into_iter()
+            .chain(&self.damage.without_rows)
+            .map(|offsets| offsets.start)
+            .min()
     }
 
     /// Declares that the records up to `end` (exclusive) were stored. Those that the log lacks at its end become a hole.
@@ -35,7 +40,10 @@ impl PartitionLog {
 
     /// The tail must have no hole, and no part of a damaged chunk: a truncation would replace that chunk by the part.
     pub(super) fn empty_tail(&mut self) {
-        let before = StateBefore { producers: self.producers.clone(), facts: self.active().facts };
+        let before = StateBefore {
+            producers: self.producers.clone(),
+            facts: self.active().facts,
+        };
         self.tail = Tail::new(self.log_end, before);
     }
 }

@@ -162,7 +162,9 @@ impl IoOp {
         match self {
             IoOp::Append { chunks, claim, .. } if !chunks.is_empty() => *claim,
             // Compaction can wait; and what it frees is free only after it has written.
-            IoOp::Rewrite { chunks, .. } if !chunks.is_empty() && !self.is_reclaiming() => Claim::None,
+            IoOp::Rewrite { chunks, .. } if !chunks.is_empty() && !self.is_reclaiming() => {
+                Claim::None
+            }
             _ => Claim::Whole,
         }
     }
@@ -173,7 +175,9 @@ impl IoOp {
         // epochs would not show that the two logs differ.
         matches!(
             self,
-            IoOp::Append { flush: true, .. } | IoOp::WriteMeta { flush: true, .. } | IoOp::Truncate { .. }
+            IoOp::Append { flush: true, .. }
+                | IoOp::WriteMeta { flush: true, .. }
+                | IoOp::Truncate { .. }
         )
     }
 }
@@ -208,7 +212,10 @@ impl IoError {
         match self {
             IoError::QuotaExceeded => coded!("quota", "the storage quota is used up"),
             IoError::Poisoned => coded!("earlierWrite", "an earlier write failed"),
-            IoError::Deleted => coded!("storedDeleted", "what was stored was deleted while it was in use"),
+            IoError::Deleted => coded!(
+                "storedDeleted",
+                "what was stored was deleted while it was in use"
+            ),
             IoError::Other(reason) => Coded::other(reason),
         }
     }

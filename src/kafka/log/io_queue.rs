@@ -31,8 +31,16 @@ struct PendingChunk {
 
 #[derive(Debug, Clone)]
 enum Pending {
-    Append { chunks: Vec<PendingChunk>, rows: Vec<SegmentRow>, size: usize, end: Offset },
-    Other { op: IoOp, kind: Outstanding },
+    Append {
+        chunks: Vec<PendingChunk>,
+        rows: Vec<SegmentRow>,
+        size: usize,
+        end: Offset,
+    },
+    Other {
+        op: IoOp,
+        kind: Outstanding,
+    },
 }
 
 impl Pending {
@@ -41,7 +49,9 @@ impl Pending {
     }
 
     fn goes_alone(&self) -> bool {
-        let Pending::Other { op, kind } = self else { return false };
+        let Pending::Other { op, kind } = self else {
+            return false;
+        };
         let trims = matches!(op, IoOp::Rewrite { .. }) && *kind == Outstanding::Delete;
         trims || matches!(op, IoOp::Truncate { .. } | IoOp::DeleteBefore { .. })
     }
@@ -100,7 +110,11 @@ impl IoQueue {
                 false
             }
             _ => {
-                chunks.push(PendingChunk { base, size: new_piece, pieces: vec![bytes] });
+                chunks.push(PendingChunk {
+                    base,
+                    size: new_piece,
+                    pieces: vec![bytes],
+                });
                 true
             }
         }
@@ -113,69 +127,126 @@ impl IoQueue {
             rows.extend(new);
             return;
         }
-        self.pending.push_back(Pending::Append { chunks: Vec::new(), rows: new, size: 0, end: log_end });
+        self.pending.push_back(Pending::Append {
+            chunks: Vec::new(),
+            rows: new,
+            size: 0,
+            end: log_end,
+        });
     }
 
     /// Queues a truncation. It replaces a pending one at the end of the queue.
     pub fn cut(&mut self, to: Offset, keep: Option<Chunk>, rows: Vec<SegmentRow>) {
-        self.pending.pop_back_if(|pending| pending.is(Outstanding::Cut));
-        let op = IoOp::Truncate { log: self.log, to, keep, rows };
-        self.pending.push_back(Pending::Other { op, kind: Outstanding::Cut });
+        self.pending
+            .pop_back_if(|pending| pending.is(Outstanding::Cut));
+        let op = IoOp::Truncate {
+            log: self.log,
+            to,
+            keep,
+            rows,
+        };
+        self.pending.push_back(Pending::Other {
+            op,
+            kind: Outstanding::Cut,
+        });
     }
 
     /// Updates the rows of pending truncations after a slice of a cleaning was written: they were queued with the
     /// segment's old row, and perhaps with the row of `gone`, which was merged into it.
     pub fn renew_row(&mut self, new: &SegmentRow, gone: Option<Offset>) {
         for pending in &mut self.pending {
-            if let Pending::Other { op: IoOp::Truncate { rows, .. }, .. } = pending {
+            if let Pending::Other {
+                op: IoOp::Truncate { rows, .. },
+                ..
+            } = pending
+            {
                 rows.retain(|row| Some(row.base) != gone);
-                rows.iter_mut().filter(|row| row.base == new.base).for_each(|row| *row = new.clone());
+                rows.iter_mut()
+                    .filter(|row| row.base == new.base)
+                    .for_each(|row| *row = new.clone());
             }
         }
     }
 
     /// Queues a read for a truncation.
     pub fn scan(&mut self, from: Offset, bytes_max: usize) {
-        let op = IoOp::Read { log: self.log, from, bytes_max };
-        self.pending.push_back(Pending::Other { op, kind: Outstanding::Scan });
+        let op = IoOp::Read {
+            log: self.log,
+            from,
+            bytes_max,
+        };
+        self.pending.push_back(Pending::Other {
+            op,
+            kind: Outstanding::Scan,
+        });
     }
 
     /// Queues a read for a cleaning.
     pub fn read_to_clean(&mut self, from: Offset, bytes_max: usize) {
-        let op = IoOp::Read { log: self.log, from, bytes_max };
-        self.pending.push_back(Pending::Other { op, kind: Outstanding::Clean });
+        let op = IoOp::Read {
+            log: self.log,
+            from,
+            bytes_max,
+        };
+        self.pending.push_back(Pending::Other {
+            op,
+            kind: Outstanding::Clean,
+        });
     }
 
     /// Queues a slice of a cleaning.
     pub fn rewrite(&mut self, op: IoOp) {
-        self.pending.push_back(Pending::Other { op, kind: Outstanding::Rewrite });
+        self.pending.push_back(Pending::Other {
+            op,
+            kind: Outstanding::Rewrite,
+        });
     }
 
     /// Ends a cleaning: removes its pending operations and ignores the results of its reads. True if a slice is still
     /// being written.
     pub fn forget_cleaning(&mut self) -> bool {
-        self.pending.retain(|pending| !pending.is(Outstanding::Rewrite));
+        self.pending
+            .retain(|pending| !pending.is(Outstanding::Rewrite));
         self.forget(Outstanding::Clean);
         self.outstanding.contains(&Outstanding::Rewrite)
     }
 
     /// Queues a deletion of the log's beginning.
     pub fn delete_before(&mut self, before: Offset) {
-        let op = IoOp::DeleteBefore { log: self.log, before };
-        self.pending.push_back(Pending::Other { op, kind: Outstanding::Delete });
+        let op = IoOp::DeleteBefore {
+            log: self.log,
+            before,
+        };
+        self.pending.push_back(Pending::Other {
+            op,
+            kind: Outstanding::Delete,
+        });
     }
 
     /// Queues a deletion of the log's beginning up to `to`, within a segment. Afterwards the segment begins there.
     pub fn trim(&mut self, from: Offset, to: Offset, row: SegmentRow, gone: Vec<Offset>) {
-        let op = IoOp::Rewrite { log: self.log, from, to, chunks: Vec::new(), rows: vec![row], gone };
-        self.pending.push_back(Pending::Other { op, kind: Outstanding::Delete });
+        let op = IoOp::Rewrite {
+            log: self.log,
+            from,
+            to,
+            chunks: Vec::new(),
+            rows: vec![row],
+            gone,
+        };
+        self.pending.push_back(Pending::Other {
+            op,
+            kind: Outstanding::Delete,
+        });
     }
 
     /// Drops the pending operations and queues the deletion of the log.
     pub fn delete_log(&mut self) {
         self.void();
         let op = IoOp::DeleteLog { log: self.log };
-        self.pending.push_back(Pending::Other { op, kind: Outstanding::Delete });
+        self.pending.push_back(Pending::Other {
+            op,
+            kind: Outstanding::Delete,
+        });
     }
 
     /// The next operations to submit, in order.
@@ -187,11 +258,19 @@ impl IoQueue {
             }
             match self.pending.pop_front() {
                 None => break,
-                Some(Pending::Append { chunks, rows, end, .. }) => {
+                Some(Pending::Append {
+                    chunks, rows, end, ..
+                }) => {
                     self.outstanding.push_back(Outstanding::Append { end });
                     let chunks = chunks.iter().map(PendingChunk::to_chunk).collect();
                     let (flush, claim) = (self.flush, self.claim);
-                    ops.push(IoOp::Append { log: self.log, chunks, rows, flush, claim });
+                    ops.push(IoOp::Append {
+                        log: self.log,
+                        chunks,
+                        rows,
+                        flush,
+                        claim,
+                    });
                 }
                 Some(Pending::Other { op, kind }) => {
                     self.outstanding.push_back(kind);
@@ -213,21 +292,37 @@ impl IoQueue {
             Pending::Append { end, .. } => Some(end),
             _ => None,
         });
-        let outstanding = self.outstanding.iter_mut().filter_map(|outstanding| match outstanding {
-            Outstanding::Append { end } => Some(end),
-            _ => None,
-        });
-        pending.chain(outstanding).for_each(|reached| *reached = (*reached).min(end));
+        let outstanding = self
+            .outstanding
+            .iter_mut()
+            .filter_map(|outstanding| match outstanding {
+                Outstanding::Append { end } => Some(end),
+                _ => None,
+            });
+        pending
+            .chain(outstanding)
+            .for_each(|reached| *reached = (*reached).min(end));
     }
 
     /// Drops the pending operations and ignores the results of the outstanding ones, except a slice of a cleaning. True
     /// if there was a deletion among them.
     pub fn void(&mut self) -> bool {
-        let deletion =
-            |pending: &Pending| matches!(pending, Pending::Other { kind: Outstanding::Delete, .. });
-        let deletions = self.pending.iter().any(deletion) || self.outstanding.contains(&Outstanding::Delete);
+        let deletion = |pending: &Pending| {
+            matches!(
+                pending,
+                Pending::Other {
+                    kind: Outstanding::Delete,
+                    ..
+                }
+            )
+        };
+        let deletions =
+            self.pending.iter().any(deletion) || self.outstanding.contains(&Outstanding::Delete);
         self.pending.clear();
-        let others = self.outstanding.iter_mut().filter(|outstanding| **outstanding != Outstanding::Rewrite);
+        let others = self
+            .outstanding
+            .iter_mut()
+            .filter(|outstanding| **outstanding != Outstanding::Rewrite);
         others.for_each(|outstanding| *outstanding = Outstanding::Void);
         deletions
     }
@@ -239,13 +334,18 @@ impl IoQueue {
 
     fn forget(&mut self, kind: Outstanding) {
         self.pending.retain(|pending| !pending.is(kind));
-        let known = self.outstanding.iter_mut().filter(|outstanding| **outstanding == kind);
+        let known = self
+            .outstanding
+            .iter_mut()
+            .filter(|outstanding| **outstanding == kind);
         known.for_each(|outstanding| *outstanding = Outstanding::Void);
     }
 
     /// True if a truncation is pending or outstanding.
     pub fn holds_cut(&self) -> bool {
-        self.pending.iter().any(|pending| pending.is(Outstanding::Cut))
+        self.pending
+            .iter()
+            .any(|pending| pending.is(Outstanding::Cut))
             || self.outstanding.contains(&Outstanding::Cut)
     }
 
@@ -257,22 +357,34 @@ impl IoQueue {
     /// True if no operation is pending or outstanding except those of a cleaning.
     pub fn end_is_idle(&self) -> bool {
         let cleans = |kind: &Outstanding| matches!(kind, Outstanding::Clean | Outstanding::Rewrite);
-        let pending = |pending: &Pending| matches!(pending, Pending::Other { kind, .. } if cleans(kind));
+        let pending =
+            |pending: &Pending| matches!(pending, Pending::Other { kind, .. } if cleans(kind));
         self.pending.iter().all(pending) && self.outstanding.iter().all(cleans)
     }
 
     /// The append at the end of the queue if `more` bytes fit into it, else a new one. Its end is now `new_end`.
-    fn growing_append(&mut self, more: usize, new_end: Offset) -> (&mut Vec<PendingChunk>, &mut usize) {
+    fn growing_append(
+        &mut self,
+        more: usize,
+        new_end: Offset,
+    ) -> (&mut Vec<PendingChunk>, &mut usize) {
         let may_grow = match self.pending.back() {
             Some(Pending::Append { size, .. }) => *size == 0 || size + more <= APPEND_BYTES_MAX,
             _ => false,
         };
         if !may_grow {
-            let append = Pending::Append { chunks: Vec::new(), rows: Vec::new(), size: 0, end: new_end };
+            let append = Pending::Append {
+                chunks: Vec::new(),
+                rows: Vec::new(),
+                size: 0,
+                end: new_end,
+            };
             self.pending.push_back(append);
         }
         match self.pending.back_mut() {
-            Some(Pending::Append { chunks, size, end, .. }) => {
+            Some(Pending::Append {
+                chunks, size, end, ..
+            }) => {
                 *end = new_end;
                 (chunks, size)
             }
@@ -297,12 +409,19 @@ mod tests {
     }
 
     fn append(queue: &mut IoQueue, base: i64, size: usize) -> bool {
-        queue.append(Offset(base), Offset(base + 1), vec![base as u8; size].into(), false)
+        queue.append(
+            Offset(base),
+            Offset(base + 1),
+            vec![base as u8; size].into(),
+            false,
+        )
     }
 
     fn sizes(op: &IoOp) -> Vec<usize> {
         match op {
-            IoOp::Append { chunks, .. } => chunks.iter().map(|chunk| unsealed(chunk).len()).collect(),
+            IoOp::Append { chunks, .. } => {
+                chunks.iter().map(|chunk| unsealed(chunk).len()).collect()
+            }
             other => panic!("{other:?}"),
         }
     }
@@ -314,7 +433,10 @@ mod tests {
         assert!(!append(&mut queue, 1, 100));
         let ops = queue.take();
         assert_eq!(ops.iter().map(sizes).collect::<Vec<_>>(), [[200]]);
-        assert!(append(&mut queue, 2, 100), "what was handed out does not grow");
+        assert!(
+            append(&mut queue, 2, 100),
+            "what was handed out does not grow"
+        );
     }
 
     #[test]
@@ -323,7 +445,10 @@ mod tests {
         for (base, size) in [(0, 40_000), (1, 30_000), (2, 100_000), (3, 10)] {
             assert!(append(&mut queue, base, size));
         }
-        assert_eq!(queue.take().iter().map(sizes).collect::<Vec<_>>(), [[40_000, 30_000, 100_000, 10]]);
+        assert_eq!(
+            queue.take().iter().map(sizes).collect::<Vec<_>>(),
+            [[40_000, 30_000, 100_000, 10]]
+        );
     }
 
     #[test]
@@ -333,7 +458,10 @@ mod tests {
         queue.cut(Offset(0), None, Vec::new());
         assert_eq!(queue.take().len(), 1);
         assert_eq!(queue.take().len(), 0);
-        assert_eq!(queue.pop_outstanding(), Some(Outstanding::Append { end: Offset(1) }));
+        assert_eq!(
+            queue.pop_outstanding(),
+            Some(Outstanding::Append { end: Offset(1) })
+        );
         assert!(matches!(queue.take().as_slice(), [IoOp::Truncate { .. }]));
     }
 }

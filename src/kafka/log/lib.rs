@@ -38,7 +38,9 @@ pub use io_queue::{APPEND_BYTES_MAX, CHUNK_BYTES_MAX};
 pub use losses::Losses;
 pub use open_transactions::{AbortedTxn, EndedTxn};
 pub use partition_log::{AppendInfo, IoOutcome, NewRecords, PartitionLog, ReadOutcome};
-pub use producer_state::{BATCHES_RETAINED, BatchMetadata, LastMarker, ProducerEntry, ProducerState};
+pub use producer_state::{
+    BATCHES_RETAINED, BatchMetadata, LastMarker, ProducerEntry, ProducerState,
+};
 pub use reading::{Damaged, without_superseded};
 pub use recovery::{CutReason, LogOpening, Opened, RecoveryReport, Rescan};
 pub use retention::{Expired, RetentionReason};

@@ -47,7 +47,9 @@ impl Losses for PartitionLog {
                     && (txn.first..txn.marker).contains(&header.base_offset)
             })
         };
-        let first = *batches(records).map_while(Result::ok).find_map(|(header, _)| txn_of(&header))?;
+        let first = *batches(records)
+            .map_while(Result::ok)
+            .find_map(|(header, _)| txn_of(&header))?;
         let mut served = Vec::new();
         for (header, range) in batches(records).map_while(Result::ok) {
             match txn_of(&header) {
@@ -83,15 +85,24 @@ impl Losses for PartitionLog {
             if gap.is_empty() {
                 continue;
             }
-            let aborted = aborted.get_or_insert_with(|| self.aborted_between(gap.start, self.log_end));
+            let aborted =
+                aborted.get_or_insert_with(|| self.aborted_between(gap.start, self.log_end));
             let later = &aborted[aborted.partition_point(|txn| txn.marker < gap.start)..];
-            for txn in later.iter().take_while(|txn| txn.marker < gap.end).filter(|txn| !txn.is_withheld()) {
+            for txn in later
+                .iter()
+                .take_while(|txn| txn.marker < gap.end)
+                .filter(|txn| !txn.is_withheld())
+            {
                 served.extend_from_slice(&records[copied..range.start]);
                 served.extend(self.marker(txn.producer_id, txn.marker));
                 copied = range.start;
             }
         }
-        if served.is_empty() { records } else { [&served, &records[copied..]].concat().into() }
+        if served.is_empty() {
+            records
+        } else {
+            [&served, &records[copied..]].concat().into()
+        }
     }
 
     fn had_short_files(&self) -> bool {
@@ -103,7 +114,12 @@ impl PartitionLog {
     /// Withholds the open transactions, because a hole begins at the log's end.
     pub(super) fn withhold_open(&mut self) {
         for (producer_id, first) in self.producers.abandon_open() {
-            let txn = AbortedTxn { producer_id, first, marker: self.log_end, stable: AbortedTxn::WITHHELD };
+            let txn = AbortedTxn {
+                producer_id,
+                first,
+                marker: self.log_end,
+                stable: AbortedTxn::WITHHELD,
+            };
             self.active_mut().aborted.push(txn);
             self.damage.withheld.push(txn);
         }
@@ -111,7 +127,10 @@ impl PartitionLog {
 
     /// A filler, or the abort marker of a real producer.
     fn marker(&self, producer: ProducerId, offset: Offset) -> Vec<u8> {
-        let marker = TxnMarker { commit: producer == FILLER_PRODUCER, coordinator_epoch: 0 };
+        let marker = TxnMarker {
+            commit: producer == FILLER_PRODUCER,
+            coordinator_epoch: 0,
+        };
         let mut batch = marker.batch(0, producer, ProducerEpoch(0)).to_vec();
         set_base_offset(&mut batch, offset);
         if let Some(epoch) = self.epoch_at(offset) {

@@ -69,8 +69,14 @@ impl Unstable {
 
     /// The first offset of the transactions that are open, or whose markers are not below `high_watermark`.
     pub fn first(&self, high_watermark: Offset) -> Option<Offset> {
-        let ended = self.ended.iter().filter(|(_, marker)| *marker >= high_watermark);
-        ended.map(|(first, _)| *first).chain(self.first_open()).min()
+        let ended = self
+            .ended
+            .iter()
+            .filter(|(_, marker)| *marker >= high_watermark);
+        ended
+            .map(|(first, _)| *first)
+            .chain(self.first_open())
+            .min()
     }
 
     /// Forgets the ended transactions whose markers are below `high_watermark`.

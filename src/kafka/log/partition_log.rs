@@ -189,7 +189,10 @@ impl PartitionLog {
 
     /// Size of all batches, in bytes.
     pub fn size_bytes(&self) -> u64 {
-        self.segments.iter().map(|segment| segment.facts.size_bytes).sum()
+        self.segments
+            .iter()
+            .map(|segment| segment.facts.size_bytes)
+            .sum()
     }
 
     /// The latest leader epoch of a record or of `begin_epoch`.
@@ -314,18 +317,26 @@ impl PartitionLog {
                 return Err(AppendError::RecordTooLarge { size, max });
             }
             // The ranges are within the appended bytes, and `patched` is as long as those.
-            let Some(copy) = patched.get_mut(range.clone()) else { continue };
+            let Some(copy) = patched.get_mut(range.clone()) else {
+                continue;
+            };
             batch::set_base_offset(copy, next);
             batch::set_leader_epoch(copy, epoch);
             if let Some(time) = log_append_time {
                 batch::set_log_append_time(copy, time);
             }
             let max_timestamp = log_append_time.unwrap_or(header.max_timestamp);
-            let facts = BatchFacts { epoch: Some(epoch), max_timestamp, ..facts_of(&header, next, copy) };
+            let facts = BatchFacts {
+                epoch: Some(epoch),
+                max_timestamp,
+                ..facts_of(&header, next, copy)
+            };
             next = facts.next;
             found.push((facts, range));
         }
-        let duplicate = found.iter().find_map(|(facts, _)| self.producers.duplicate_of(facts));
+        let duplicate = found
+            .iter()
+            .find_map(|(facts, _)| self.producers.duplicate_of(facts));
         if let Some(original) = duplicate.filter(|_| !mutated(Mutation::AcceptDuplicateSequence)) {
             return Ok(AppendInfo {
                 first_offset: original.first_offset(),
@@ -346,13 +357,20 @@ impl PartitionLog {
             });
         }
         let patched = patched.freeze();
-        let batches = found.into_iter().map(|(facts, range)| Batch { facts, bytes: patched.slice(range) });
+        let batches = found.into_iter().map(|(facts, range)| Batch {
+            facts,
+            bytes: patched.slice(range),
+        });
         self.append(batches.collect(), log_append_time, now)
     }
 
     /// Appends batches fetched from the leader, which have their offsets and epochs already and must continue the log.
     /// Appends all or none.
-    pub fn append_as_follower(&mut self, records: &Bytes, now: Instant) -> Result<AppendInfo, AppendError> {
+    pub fn append_as_follower(
+        &mut self,
+        records: &Bytes,
+        now: Instant,
+    ) -> Result<AppendInfo, AppendError> {
         self.check_writable()?;
         // Copied, so that the tail does not keep the whole fetch response in memory.
         let copy = Bytes::copy_from_slice(records);
@@ -365,7 +383,10 @@ impl PartitionLog {
             let header = batch::validate_stored(&bytes).map_err(AppendError::CorruptBatch)?;
             // Offsets are missing if the leader has compacted its log.
             if header.base_offset < expected {
-                return Err(AppendError::OffsetsNotContiguous { expected, got: header.base_offset });
+                return Err(AppendError::OffsetsNotContiguous {
+                    expected,
+                    got: header.base_offset,
+                });
             }
             let facts = facts_of(&header, header.base_offset, &bytes);
             if let (Some(latest), Some(got)) = (latest, facts.epoch)
@@ -407,7 +428,11 @@ impl PartitionLog {
     /// If no operation is outstanding, or the result is of another kind: the host has broken the order.
     pub fn io_done(&mut self, result: &IoResult) -> IoOutcome {
         let outstanding = self.queue.pop_outstanding();
-        assert!(outstanding.is_some(), "{}: a result came, but no operation is outstanding", self.id);
+        assert!(
+            outstanding.is_some(),
+            "{}: a result came, but no operation is outstanding",
+            self.id
+        );
         match (outstanding, result) {
             (Some(Outstanding::Void) | None, _) => {}
             // The slice belongs to a cleaning that an earlier failure ended.
@@ -416,7 +441,10 @@ impl PartitionLog {
             }
             (Some(kind), IoResult::Failed(error)) => {
                 self.write_failed(kind == Outstanding::Delete);
-                return IoOutcome::Failed { error: error.clone(), log_end_offset: self.log_end };
+                return IoOutcome::Failed {
+                    error: error.clone(),
+                    log_end_offset: self.log_end,
+                };
             }
             (Some(Outstanding::Scan), IoResult::Read(chunks)) => self.continue_scan(chunks),
             (Some(Outstanding::Clean), IoResult::Read(chunks)) => {
@@ -429,14 +457,25 @@ impl PartitionLog {
             }
             (Some(Outstanding::Cut), IoResult::Done) => self.cut_done(),
             (Some(Outstanding::Delete), IoResult::Done) => self.failed &= !self.deleted,
-            (Some(_), _) => panic!("{}: storage gave the result of another kind of operation", self.id),
+            (Some(_), _) => panic!(
+                "{}: storage gave the result of another kind of operation",
+                self.id
+            ),
         }
-        IoOutcome::Done { durable_end_offset: self.durable_end }
+        IoOutcome::Done {
+            durable_end_offset: self.durable_end,
+        }
     }
 
     /// Reads whole batches, from the one that contains `from` up to offset `up_to` (exclusive) or `bytes_max` bytes.
     /// With `min_one` the first batch is returned even if it is larger, as in a Kafka fetch.
-    pub fn read(&self, from: Offset, up_to: Offset, bytes_max: usize, min_one: bool) -> ReadOutcome {
+    pub fn read(
+        &self,
+        from: Offset,
+        up_to: Offset,
+        bytes_max: usize,
+        min_one: bool,
+    ) -> ReadOutcome {
         if from < self.log_start || from > self.log_end {
             return ReadOutcome::OutOfRange;
         }
@@ -446,7 +485,11 @@ impl PartitionLog {
         }
         match self.tail.read(from, up_to, bytes_max, min_one) {
             Some(bytes) => ReadOutcome::Batches(bytes),
-            None => ReadOutcome::NeedsIo(IoOp::Read { log: self.id, from, bytes_max }),
+            None => ReadOutcome::NeedsIo(IoOp::Read {
+                log: self.id,
+                from,
+                bytes_max,
+            }),
         }
     }
 
@@ -471,8 +514,14 @@ impl PartitionLog {
         };
         let (first_offset, last_offset) = (first.facts.base, last.facts.last());
         let size: usize = batches.iter().map(|batch| batch.facts.size).sum();
-        let max_timestamp = batches.iter().map(|batch| batch.facts.max_timestamp).max().filter(|t| *t >= 0);
-        let rolled = self.should_roll(size, max_timestamp, last_offset, now).then(|| self.roll(now));
+        let max_timestamp = batches
+            .iter()
+            .map(|batch| batch.facts.max_timestamp)
+            .max()
+            .filter(|t| *t >= 0);
+        let rolled = self
+            .should_roll(size, max_timestamp, last_offset, now)
+            .then(|| self.roll(now));
         let sparse = first_offset > self.log_end && !self.active().sparse;
         self.active_mut().sparse |= sparse;
         let mut begins_chunk = first_offset == self.log_end && self.take_checkpoint();
@@ -481,10 +530,19 @@ impl PartitionLog {
             self.queue.put_rows(vec![row], self.log_end);
             self.row_written = true;
         }
-        batches.into_iter().for_each(|batch| self.take_in(batch, std::mem::take(&mut begins_chunk)));
+        batches
+            .into_iter()
+            .for_each(|batch| self.take_in(batch, std::mem::take(&mut begins_chunk)));
         self.evict();
         let duplicate = false;
-        Ok(AppendInfo { first_offset, last_offset, log_append_time, max_timestamp, duplicate, rolled })
+        Ok(AppendInfo {
+            first_offset,
+            last_offset,
+            log_append_time,
+            max_timestamp,
+            duplicate,
+            rolled,
+        })
     }
 
     fn take_in(&mut self, batch: Batch, begins_chunk: bool) {
@@ -497,16 +555,30 @@ impl PartitionLog {
         let active = self.active_mut();
         let starts_segment = active.facts.size_bytes == 0;
         active.note(&facts, index_bytes);
-        let new_chunk =
-            self.queue.append(facts.base, facts.next, batch.bytes.clone(), starts_segment || begins_chunk);
+        let new_chunk = self.queue.append(
+            facts.base,
+            facts.next,
+            batch.bytes.clone(),
+            starts_segment || begins_chunk,
+        );
         self.tail.push(batch, new_chunk, starts_segment);
         self.log_end = facts.next;
     }
 
     /// Kafka's `LogSegment.shouldRoll`.
-    fn should_roll(&self, size: usize, max_timestamp: Option<i64>, last: Offset, now: Instant) -> bool {
+    fn should_roll(
+        &self,
+        size: usize,
+        max_timestamp: Option<i64>,
+        last: Offset,
+        now: Instant,
+    ) -> bool {
         let active = self.active();
-        let SegmentFacts { size_bytes, first_timestamp, .. } = active.facts;
+        let SegmentFacts {
+            size_bytes,
+            first_timestamp,
+            ..
+        } = active.facts;
         if self.damage.guessed_end == Some(self.log_end) && active.base < self.log_end {
             return true;
         }
@@ -527,7 +599,8 @@ impl PartitionLog {
         self.expire_producers(now);
         let base = self.log_end;
         self.checkpoint = None;
-        self.segments.push(Segment::open(base, now, self.producers.encode()));
+        self.segments
+            .push(Segment::open(base, now, self.producers.encode()));
         let rows = self.end_rows();
         self.queue.put_rows(rows, self.log_end);
         self.row_written = true;
@@ -538,7 +611,12 @@ impl PartitionLog {
     pub(super) fn end_rows(&self) -> Vec<SegmentRow> {
         let active = self.active();
         let mut rows = Vec::new();
-        if let Some(closed) = self.segments.len().checked_sub(2).and_then(|at| self.segments.get(at)) {
+        if let Some(closed) = self
+            .segments
+            .len()
+            .checked_sub(2)
+            .and_then(|at| self.segments.get(at))
+        {
             rows.push(self.closed_row(closed, active.base));
         }
         rows.push(self.open_row());
@@ -564,7 +642,11 @@ impl PartitionLog {
 
     /// The offset up to which storage agrees with the log: its end, or during a truncation the start of the tail.
     pub(super) fn stored_end(&self) -> Offset {
-        if self.is_settled() { self.log_end } else { self.tail.start() }
+        if self.is_settled() {
+            self.log_end
+        } else {
+            self.tail.start()
+        }
     }
 
     pub(super) fn is_settled(&self) -> bool {
@@ -591,7 +673,8 @@ pub(super) fn facts_of(header: &BatchHeader, base: Offset, batch: &[u8]) -> Batc
     let producer = header.producer_id.map(|id| ProducerFacts {
         id,
         epoch: header.producer_epoch,
-        first_sequence: (header.base_sequence >= 0 && !header.is_control()).then_some(header.base_sequence),
+        first_sequence: (header.base_sequence >= 0 && !header.is_control())
+            .then_some(header.base_sequence),
         txn: match TxnMarker::read(header, batch) {
             Some(marker) => TxnRole::Marker(marker),
             None if header.is_transactional() && !header.is_control() => TxnRole::Records,

@@ -90,7 +90,13 @@ pub struct LastMarker {
 
 impl ProducerEntry {
     fn new(epoch: ProducerEpoch, last_timestamp: i64) -> Self {
-        Self { epoch, last_timestamp, txn_start: None, last_marker: None, batches: VecDeque::new() }
+        Self {
+            epoch,
+            last_timestamp,
+            txn_start: None,
+            last_marker: None,
+            batches: VecDeque::new(),
+        }
     }
 
     /// Its last batches in this epoch, oldest first, at most `BATCHES_RETAINED`.
@@ -101,8 +107,12 @@ impl ProducerEntry {
     /// True if the batch that ends at `offset` is the producer's last, or its last marker. Compaction keeps both: they have
     /// the producer's last sequence number and epoch.
     pub(super) fn is_last(&self, offset: Offset) -> bool {
-        self.batches.back().is_some_and(|batch| batch.last_offset == offset)
-            || self.last_marker.is_some_and(|marker| marker.offset == offset)
+        self.batches
+            .back()
+            .is_some_and(|batch| batch.last_offset == offset)
+            || self
+                .last_marker
+                .is_some_and(|marker| marker.offset == offset)
     }
 
     /// Sequence of the last record written in this epoch.
@@ -123,17 +133,26 @@ impl ProducerState {
     pub fn duplicate_of(&self, batch: &BatchFacts) -> Option<BatchMetadata> {
         let producer = batch.producer?;
         let last = sequence_after(producer.first_sequence?, batch.offset_delta());
-        let entry = self.producers.get(&producer.id).filter(|entry| entry.epoch == producer.epoch)?;
-        let same = |b: &&BatchMetadata| b.last_sequence == last && b.offset_delta == batch.offset_delta();
+        let entry = self
+            .producers
+            .get(&producer.id)
+            .filter(|entry| entry.epoch == producer.epoch)?;
+        let same =
+            |b: &&BatchMetadata| b.last_sequence == last && b.offset_delta == batch.offset_delta();
         entry.batches.iter().find(same).copied()
     }
 
     /// Checks the batches of one append from a client, in order, by the rules above. Does not change the state.
-    pub fn check<'a>(&self, batches: impl IntoIterator<Item = &'a BatchFacts>) -> Result<(), AppendError> {
+    pub fn check<'a>(
+        &self,
+        batches: impl IntoIterator<Item = &'a BatchFacts>,
+    ) -> Result<(), AppendError> {
         // The epoch and last sequence of each producer after the append's earlier batches.
         let mut pending: SortedMap<ProducerId, (ProducerEpoch, Option<i32>)> = SortedMap::new();
         for batch in batches {
-            let Some(producer) = batch.producer else { continue };
+            let Some(producer) = batch.producer else {
+                continue;
+            };
             let known = self.producers.get(&producer.id);
             if let Some(known) = known {
                 check_txn(known, &producer)?;
@@ -143,8 +162,12 @@ impl ProducerState {
                 None => known.map(|entry| (entry.epoch, entry.last_sequence())),
             };
             check_one(before, &producer)?;
-            let last = producer.first_sequence.map(|first| sequence_after(first, batch.offset_delta()));
-            let unchanged = before.filter(|(epoch, _)| *epoch == producer.epoch).and_then(|(_, last)| last);
+            let last = producer
+                .first_sequence
+                .map(|first| sequence_after(first, batch.offset_delta()));
+            let unchanged = before
+                .filter(|(epoch, _)| *epoch == producer.epoch)
+                .and_then(|(_, last)| last);
             pending.insert(producer.id, (producer.epoch, last.or(unchanged)));
         }
         Ok(())
@@ -171,16 +194,26 @@ impl ProducerState {
             }
             TxnRole::Marker(marker) => {
                 let (offset, coordinator_epoch) = (batch.base, marker.coordinator_epoch);
-                entry.last_marker = Some(LastMarker { offset, coordinator_epoch });
+                entry.last_marker = Some(LastMarker {
+                    offset,
+                    coordinator_epoch,
+                });
                 // A transaction without records in this log has no effect on it.
                 if let Some(first) = entry.txn_start.take() {
                     self.unstable.end(first, offset);
                     let (producer_id, committed) = (producer.id, marker.commit);
-                    ended = Some(EndedTxn { producer_id, first, marker: offset, committed });
+                    ended = Some(EndedTxn {
+                        producer_id,
+                        first,
+                        marker: offset,
+                        committed,
+                    });
                 }
             }
         }
-        let Some(first) = producer.first_sequence else { return ended };
+        let Some(first) = producer.first_sequence else {
+            return ended;
+        };
         if entry.batches.len() == BATCHES_RETAINED {
             entry.batches.pop_front();
         }
@@ -196,7 +229,10 @@ impl ProducerState {
     /// Ends the open transactions without markers. Returns their producers and first offsets.
     pub(super) fn abandon_open(&mut self) -> Vec<(ProducerId, Offset)> {
         self.unstable.forget_open();
-        self.producers.iter_mut().filter_map(|(id, entry)| Some((*id, entry.txn_start.take()?))).collect()
+        self.producers
+            .iter_mut()
+            .filter_map(|(id, entry)| Some((*id, entry.txn_start.take()?)))
+            .collect()
     }
 
     /// Removes producers whose last batch is older than `after` at `now_ms`, unless they have an open transaction.
@@ -242,7 +278,11 @@ impl ProducerState {
             out.put_i64(entry.last_timestamp);
             out.put_i64(entry.txn_start.map_or(-1, |start| start.0));
             out.put_i64(entry.last_marker.map_or(-1, |marker| marker.offset.0));
-            out.put_i32(entry.last_marker.map_or(-1, |marker| marker.coordinator_epoch));
+            out.put_i32(
+                entry
+                    .last_marker
+                    .map_or(-1, |marker| marker.coordinator_epoch),
+            );
             out.put_u8(entry.batches.len() as u8);
             for batch in &entry.batches {
                 out.put_i32(batch.last_sequence);
@@ -280,8 +320,14 @@ impl ProducerState {
             if with_txns {
                 entry.txn_start = present(reader.i64()?);
                 let (offset, coordinator_epoch) = (present(reader.i64()?), reader.i32()?);
-                entry.last_marker = offset.map(|offset| LastMarker { offset, coordinator_epoch });
-                entry.txn_start.into_iter().for_each(|start| state.unstable.begin(start));
+                entry.last_marker = offset.map(|offset| LastMarker {
+                    offset,
+                    coordinator_epoch,
+                });
+                entry
+                    .txn_start
+                    .into_iter()
+                    .for_each(|start| state.unstable.begin(start));
             }
             for _ in 0..reader.u8()? {
                 entry.batches.push_back(BatchMetadata {
@@ -295,7 +341,9 @@ impl ProducerState {
         }
         let ended = if with_txns { reader.u32()? } else { 0 };
         for _ in 0..ended {
-            state.unstable.end(Offset(reader.i64()?), Offset(reader.i64()?));
+            state
+                .unstable
+                .end(Offset(reader.i64()?), Offset(reader.i64()?));
         }
         reader.0.is_empty().then_some(state)
     }
@@ -305,7 +353,9 @@ impl ProducerState {
 fn check_txn(known: &ProducerEntry, producer: &ProducerFacts) -> Result<(), AppendError> {
     match producer.txn {
         TxnRole::None if known.txn_start.is_some() && producer.epoch == known.epoch => {
-            Err(AppendError::NotInTransaction { producer_id: producer.id })
+            Err(AppendError::NotInTransaction {
+                producer_id: producer.id,
+            })
         }
         TxnRole::Marker(marker) => match known.last_marker {
             Some(last) if marker.coordinator_epoch < last.coordinator_epoch => {
@@ -324,7 +374,9 @@ fn check_one(
     before: Option<(ProducerEpoch, Option<i32>)>,
     producer: &ProducerFacts,
 ) -> Result<(), AppendError> {
-    let Some((epoch, last)) = before else { return Ok(()) };
+    let Some((epoch, last)) = before else {
+        return Ok(());
+    };
     if producer.epoch < epoch {
         return Err(AppendError::InvalidProducerEpoch {
             producer_id: producer.id,
@@ -332,13 +384,23 @@ fn check_one(
             got: producer.epoch,
         });
     }
-    let Some(first) = producer.first_sequence else { return Ok(()) };
-    let expected = if producer.epoch > epoch { Some(0) } else { last.map(|last| sequence_after(last, 1)) };
+    let Some(first) = producer.first_sequence else {
+        return Ok(());
+    };
+    let expected = if producer.epoch > epoch {
+        Some(0)
+    } else {
+        last.map(|last| sequence_after(last, 1))
+    };
     match expected {
         Some(expected) if expected == first => Ok(()),
         // After a control batch the epoch is known but has no sequence yet: it starts at 0, as in Kafka.
         None if first == 0 => Ok(()),
-        _ => Err(AppendError::OutOfOrderSequence { producer_id: producer.id, expected, got: first }),
+        _ => Err(AppendError::OutOfOrderSequence {
+            producer_id: producer.id,
+            expected,
+            got: first,
+        }),
     }
 }
 
@@ -371,7 +433,10 @@ mod tests {
 
     #[test]
     fn an_unknown_producer_may_start_at_any_sequence() {
-        assert_eq!(ProducerState::default().check(&[batch(3, 17, 0, 2)]), Ok(()));
+        assert_eq!(
+            ProducerState::default().check(&[batch(3, 17, 0, 2)]),
+            Ok(())
+        );
     }
 
     #[test]
@@ -379,8 +444,11 @@ mod tests {
         let state = state(&[batch(0, 0, 0, 10)]);
         assert_eq!(state.check(&[batch(0, 10, 10, 1)]), Ok(()));
         for got in [11, 9, 0] {
-            let error =
-                AppendError::OutOfOrderSequence { producer_id: ProducerId(7), expected: Some(10), got };
+            let error = AppendError::OutOfOrderSequence {
+                producer_id: ProducerId(7),
+                expected: Some(10),
+                got,
+            };
             assert_eq!(state.check(&[batch(0, got, 10, 1)]), Err(error));
         }
     }
@@ -388,14 +456,24 @@ mod tests {
     #[test]
     fn one_append_may_carry_several_batches_in_sequence() {
         let state = state(&[batch(0, 0, 0, 10)]);
-        assert_eq!(state.check(&[batch(0, 10, 10, 2), batch(0, 12, 12, 1)]), Ok(()));
-        assert!(state.check(&[batch(0, 10, 10, 2), batch(0, 13, 12, 1)]).is_err());
+        assert_eq!(
+            state.check(&[batch(0, 10, 10, 2), batch(0, 12, 12, 1)]),
+            Ok(())
+        );
+        assert!(
+            state
+                .check(&[batch(0, 10, 10, 2), batch(0, 13, 12, 1)])
+                .is_err()
+        );
     }
 
     #[test]
     fn a_new_epoch_starts_at_zero_and_fences_the_old_one() {
         let mut state = state(&[batch(1, 0, 0, 10)]);
-        assert!(matches!(state.check(&[batch(2, 10, 10, 1)]), Err(AppendError::OutOfOrderSequence { .. })));
+        assert!(matches!(
+            state.check(&[batch(2, 10, 10, 1)]),
+            Err(AppendError::OutOfOrderSequence { .. })
+        ));
         assert_eq!(state.check(&[batch(2, 0, 10, 1)]), Ok(()));
         state.note(&batch(2, 0, 10, 1));
         let error = AppendError::InvalidProducerEpoch {
@@ -409,14 +487,24 @@ mod tests {
 
     #[test]
     fn the_last_five_batches_are_recognised_and_no_more() {
-        let batches: Vec<_> = (0..6).map(|i| batch(0, i * 2, i64::from(i) * 2, 2)).collect();
+        let batches: Vec<_> = (0..6)
+            .map(|i| batch(0, i * 2, i64::from(i) * 2, 2))
+            .collect();
         let state = state(&batches);
         assert_eq!(state.duplicate_of(&batches[0]), None);
         for original in &batches[1..] {
-            let found = state.duplicate_of(&BatchFacts { base: Offset(90), next: Offset(92), ..*original });
+            let found = state.duplicate_of(&BatchFacts {
+                base: Offset(90),
+                next: Offset(92),
+                ..*original
+            });
             assert_eq!(found.map(|b| b.first_offset()), Some(original.base));
         }
-        assert_eq!(state.duplicate_of(&batch(0, 2, 90, 1)), None, "other bounds are no duplicate");
+        assert_eq!(
+            state.duplicate_of(&batch(0, 2, 90, 1)),
+            None,
+            "other bounds are no duplicate"
+        );
     }
 
     #[test]

@@ -43,8 +43,15 @@ impl PartitionLog {
         if let Some(bytes) = self.tail.read(from, up_to, bytes_max, min_one) {
             return Ok(bytes);
         }
-        let (up_to, chunks) = (up_to.min(self.stored_end()), &self.without_superseded(chunks));
-        let mut picked = Picked { at: from, size: 0, pieces: Vec::new() };
+        let (up_to, chunks) = (
+            up_to.min(self.stored_end()),
+            &self.without_superseded(chunks),
+        );
+        let mut picked = Picked {
+            at: from,
+            size: 0,
+            pieces: Vec::new(),
+        };
         let limited = self.pick(&mut picked, chunks, up_to, bytes_max, min_one);
         if limited || picked.size > 0 || from >= up_to || self.deleted {
             Ok(join(picked.size, picked.pieces.iter()))
@@ -59,8 +66,13 @@ impl PartitionLog {
         let mut chunks = chunks.to_vec();
         for chunk in &mut chunks {
             let end = chunk.base.plus(1);
-            if self.segments.binary_search_by_key(&end, |segment| segment.base).is_ok()
-                && stored_batches(chunk, false).flatten().any(|(header, _)| header.next_offset() > end)
+            if self
+                .segments
+                .binary_search_by_key(&end, |segment| segment.base)
+                .is_ok()
+                && stored_batches(chunk, false)
+                    .flatten()
+                    .any(|(header, _)| header.next_offset() > end)
             {
                 chunk.bytes = Bytes::new();
             }
@@ -76,17 +88,26 @@ impl PartitionLog {
         bytes_max: usize,
         min_one: bool,
     ) -> Result<Bytes, Damaged> {
-        let (mut at, mut size, mut batches, mut follows_damage) = (wanted.start, 0, Vec::new(), false);
-        let pieces = |chunk| self.pieces_of(chunk).into_iter().map(move |piece| (chunk, piece));
+        let (mut at, mut size, mut batches, mut follows_damage) =
+            (wanted.start, 0, Vec::new(), false);
+        let pieces = |chunk| {
+            self.pieces_of(chunk)
+                .into_iter()
+                .map(move |piece| (chunk, piece))
+        };
         for (chunk, piece) in chunks.iter().flat_map(pieces) {
             let was_damage = std::mem::replace(&mut follows_damage, piece.is_err());
-            let Some((header, range)) = piece.ok().filter(|(header, _)| header.next_offset() > at) else {
+            let Some((header, range)) = piece.ok().filter(|(header, _)| header.next_offset() > at)
+            else {
                 continue;
             };
             let base = header.base_offset;
             let is_hole = base > at && (was_damage || !self.may_lack(at, base));
             if is_hole && size == 0 {
-                return Err(Damaged { at, next: Some(base) });
+                return Err(Damaged {
+                    at,
+                    next: Some(base),
+                });
             }
             let fits = size + range.len() <= bytes_max || (size == 0 && min_one);
             if is_hole || !fits || header.next_offset() > wanted.end {
@@ -98,12 +119,23 @@ impl PartitionLog {
         if size > 0 {
             return Ok(join(size, batches.iter()));
         }
-        Err(Damaged { at, next: self.holes().iter().find(|hole| hole.contains(&at)).map(|hole| hole.end) })
+        Err(Damaged {
+            at,
+            next: self
+                .holes()
+                .iter()
+                .find(|hole| hole.contains(&at))
+                .map(|hole| hole.end),
+        })
     }
 
     /// A chunk's intact batches, and the damage between them.
     pub(super) fn pieces_of(&self, chunk: &Chunk) -> Vec<Piece> {
-        pieces(chunk, self.may_lack(chunk.base, chunk.base.plus(1)), self.is_sealed(chunk.base))
+        pieces(
+            chunk,
+            self.may_lack(chunk.base, chunk.base.plus(1)),
+            self.is_sealed(chunk.base),
+        )
     }
 
     /// Adds batches to `picked`. True if a limit ended it, false if the next batch is missing or damaged.
@@ -147,7 +179,11 @@ impl PartitionLog {
                 }
                 picked.size += range.len();
                 picked.at = header.next_offset();
-                run = if run.is_empty() { range } else { run.start..range.end };
+                run = if run.is_empty() {
+                    range
+                } else {
+                    run.start..range.end
+                };
             }
             if !run.is_empty() {
                 picked.pieces.push(chunk.bytes.slice(run));
@@ -178,19 +214,34 @@ impl PartitionLog {
 
     /// True if a chunk that begins at `base` must have a seal.
     pub(super) fn is_sealed(&self, base: Offset) -> bool {
-        self.segments.iter().rfind(|segment| segment.base <= base).is_none_or(|segment| segment.sealed)
+        self.segments
+            .iter()
+            .rfind(|segment| segment.base <= base)
+            .is_none_or(|segment| segment.sealed)
     }
 
     /// True if the offsets from `at` to `next` (exclusive) may be missing, because all their segments are sparse.
     fn may_lack(&self, at: Offset, next: Offset) -> bool {
-        let first = self.segments.partition_point(|segment| segment.base <= at).saturating_sub(1);
-        at >= next || self.segments.iter().skip(first).take_while(|s| s.base < next).all(|s| s.sparse)
+        let first = self
+            .segments
+            .partition_point(|segment| segment.base <= at)
+            .saturating_sub(1);
+        at >= next
+            || self
+                .segments
+                .iter()
+                .skip(first)
+                .take_while(|s| s.base < next)
+                .all(|s| s.sparse)
     }
 }
 
 /// True if the batch's checksum is right.
 fn is_whole(chunk: &Chunk, range: Range<usize>) -> bool {
-    chunk.bytes.get(range).is_some_and(|bytes| batch::validate_stored(bytes).is_ok())
+    chunk
+        .bytes
+        .get(range)
+        .is_some_and(|bytes| batch::validate_stored(bytes).is_ok())
 }
 
 struct Picked {

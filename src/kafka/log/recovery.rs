@@ -76,13 +76,24 @@ impl CutReason {
         match self {
             // From `note_finding`: the scan does not read records.
             CutReason::CorruptBatch(finding @ BatchError::Records(_)) => finding.coded(),
-            CutReason::CorruptBatch(error) => coded!("corrupt", "a batch is corrupt").because(error.coded()),
+            CutReason::CorruptBatch(error) => {
+                coded!("corrupt", "a batch is corrupt").because(error.coded())
+            }
             CutReason::Gap { found } => coded!("gap", "the next batch begins at {found}", found),
             CutReason::EpochWentBack { latest, found } => {
-                coded!("epochBack", "leader epoch {found} follows {latest}", found, latest)
+                coded!(
+                    "epochBack",
+                    "leader epoch {found} follows {latest}",
+                    found,
+                    latest
+                )
             }
             CutReason::UnreadableRow { base } => {
-                coded!("segmentRow", "the row of segment {base} is unreadable", base)
+                coded!(
+                    "segmentRow",
+                    "the row of segment {base} is unreadable",
+                    base
+                )
             }
         }
     }
@@ -137,21 +148,34 @@ pub struct Opened {
 
 impl From<Recovered> for Opened {
     fn from(found: Recovered) -> Opened {
-        let logs = found.logs.into_iter().map(|(id, log)| (id, LogOpening::from(log))).collect();
-        Opened { meta: found.meta, logs }
+        let logs = found
+            .logs
+            .into_iter()
+            .map(|(id, log)| (id, LogOpening::from(log)))
+            .collect();
+        Opened {
+            meta: found.meta,
+            logs,
+        }
     }
 }
 
 impl From<RecoveredLog> for LogOpening {
     fn from(found: RecoveredLog) -> LogOpening {
-        LogOpening { rows: found.rows, chunks: found.tail, ..LogOpening::default() }
+        LogOpening {
+            rows: found.rows,
+            chunks: found.tail,
+            ..LogOpening::default()
+        }
     }
 }
 
 impl LogOpening {
     /// The offset of the log's checkpoint. If a chunk begins there, `scan` needs none before it.
     pub fn checkpoint(&self) -> Option<Offset> {
-        let Trailer::Checkpoint(checkpoint) = decode_with_trailer(self.rows.last()?)?.1? else { return None };
+        let Trailer::Checkpoint(checkpoint) = decode_with_trailer(self.rows.last()?)?.1? else {
+            return None;
+        };
         Some(checkpoint.at)
     }
 
@@ -163,7 +187,11 @@ impl LogOpening {
             self.scan_waiting(id, now);
         }
         // After a fault the last chunk is needed: the truncation writes it again.
-        if let Some((log, None)) = self.scanned.as_deref_mut().filter(|_| id != LogId::METADATA) {
+        if let Some((log, None)) = self
+            .scanned
+            .as_deref_mut()
+            .filter(|_| id != LogId::METADATA)
+        {
             log.evict_to(WAITING_TAIL_BYTES);
         }
     }
@@ -187,12 +215,16 @@ impl LogOpening {
 
     /// True if the scan has found damaged or missing records.
     pub fn has_fault(&self) -> bool {
-        self.scanned.as_deref().is_some_and(|(log, cut)| cut.is_some() || !log.holes().is_empty())
+        self.scanned
+            .as_deref()
+            .is_some_and(|(log, cut)| cut.is_some() || !log.holes().is_empty())
     }
 
     /// True if the log ends with a fault that an interrupted write explains, and its storage knows of no loss.
     pub fn is_torn(&self) -> bool {
-        let Some((log, Some(cut))) = self.scanned.as_deref() else { return false };
+        let Some((log, Some(cut))) = self.scanned.as_deref() else {
+            return false;
+        };
         cut.is_torn && log.log_end >= self.stored_end && self.missing.is_empty()
     }
 
@@ -203,7 +235,10 @@ impl LogOpening {
 
     /// The rows and the chunks that were not scanned.
     pub fn into_stored(self) -> RecoveredLog {
-        RecoveredLog { rows: self.rows, tail: self.chunks }
+        RecoveredLog {
+            rows: self.rows,
+            tail: self.chunks,
+        }
     }
 
     /// The control batches of the metadata log's last segment.
@@ -214,9 +249,11 @@ impl LogOpening {
 
     fn note_control(&mut self) {
         for chunk in &self.chunks {
-            let whole =
-                stored_batches(chunk, false).map_while(Result::ok).filter(|(header, _)| header.is_control());
-            self.control.extend(whole.map(|(_, range)| chunk.bytes.slice(range)));
+            let whole = stored_batches(chunk, false)
+                .map_while(Result::ok)
+                .filter(|(header, _)| header.is_control());
+            self.control
+                .extend(whole.map(|(_, range)| chunk.bytes.slice(range)));
         }
     }
 
@@ -227,11 +264,16 @@ impl LogOpening {
         let mut chunks = std::mem::take(&mut self.chunks);
         if self.scanned.is_none() {
             let log = PartitionLog::of_rows(id, &self.rows, &chunks, now);
-            chunks
-                .retain(|chunk| log.checkpoint.as_ref().is_none_or(|checkpoint| chunk.base >= checkpoint.at));
+            chunks.retain(|chunk| {
+                log.checkpoint
+                    .as_ref()
+                    .is_none_or(|checkpoint| chunk.base >= checkpoint.at)
+            });
             self.scanned = Some(Box::new((log, None)));
         }
-        let Some((log, cut)) = self.scanned.as_deref_mut() else { return };
+        let Some((log, cut)) = self.scanned.as_deref_mut() else {
+            return;
+        };
         log.scan_active(&chunks, cut);
     }
 }
@@ -258,7 +300,10 @@ impl Rescan for LogOpening {
             (start.base, start.producers_at_base) = (before.base, before.producers_at_base.clone());
         }
         let rows = vec![start.encode(false, start.base, &[])];
-        self.rescanned = Some(Box::new(LogOpening { rows, ..LogOpening::default() }));
+        self.rescanned = Some(Box::new(LogOpening {
+            rows,
+            ..LogOpening::default()
+        }));
         Some(start.base)
     }
 
@@ -299,7 +344,8 @@ impl PartitionLog {
             }
             log.damage.guessed_end.take_if(|end| *end != log.log_end);
             for missing in opening.missing {
-                log.damage.add_hole(missing.start..missing.end.min(log.log_end));
+                log.damage
+                    .add_hole(missing.start..missing.end.min(log.log_end));
             }
             log.damage.truncate_from_start(log.log_start);
         }
@@ -315,11 +361,25 @@ impl PartitionLog {
             log.queue_cut();
         }
         let cut = cut.map(|cut| (cut.reason, cut.bytes));
-        let rows = lost_rows.into_iter().map(|base| (CutReason::UnreadableRow { base }, 0));
-        let report = |(reason, bytes_cut)| RecoveryReport { log: id, end: log.log_end, bytes_cut, reason };
-        let findings =
-            opening.findings.iter().map(|what| (CutReason::CorruptBatch(BatchError::Records(what)), 0));
-        let reports = cut.into_iter().chain(rows).chain(findings).map(report).collect();
+        let rows = lost_rows
+            .into_iter()
+            .map(|base| (CutReason::UnreadableRow { base }, 0));
+        let report = |(reason, bytes_cut)| RecoveryReport {
+            log: id,
+            end: log.log_end,
+            bytes_cut,
+            reason,
+        };
+        let findings = opening
+            .findings
+            .iter()
+            .map(|what| (CutReason::CorruptBatch(BatchError::Records(what)), 0));
+        let reports = cut
+            .into_iter()
+            .chain(rows)
+            .chain(findings)
+            .map(report)
+            .collect();
         let ops = log.take_io();
         (log, ops, reports)
     }
@@ -331,7 +391,11 @@ impl PartitionLog {
             // A log that begins at 0 needs no row to know what was before.
             Err(_) => !rows.is_empty() || *base != Offset::ZERO,
         };
-        self.segments.iter().map(|segment| segment.base).filter(is_lost).collect()
+        self.segments
+            .iter()
+            .map(|segment| segment.base)
+            .filter(is_lost)
+            .collect()
     }
 
     /// Gives the segments at these bases the transactions that a rescan has found.
@@ -353,26 +417,44 @@ impl PartitionLog {
     }
 
     fn note_lost_rows(&mut self, bases: &[Offset]) {
-        let (Some(first), Some(last)) = (bases.first(), bases.last()) else { return };
+        let (Some(first), Some(last)) = (bases.first(), bases.last()) else {
+            return;
+        };
         // The state at a segment's base is rebuilt from the segment before.
-        let start = if *first > self.first_base() { first.plus(-1) } else { Offset::ZERO };
-        let next = self.segments.iter().map(|segment| segment.base).find(|base| base > last);
+        let start = if *first > self.first_base() {
+            first.plus(-1)
+        } else {
+            Offset::ZERO
+        };
+        let next = self
+            .segments
+            .iter()
+            .map(|segment| segment.base)
+            .find(|base| base > last);
         self.damage.without_rows = Some(start..next.unwrap_or(self.log_end));
     }
 
     /// The log as its rows describe it, before its last segment is scanned. `chunks` are the first ones to
     /// scan.
     fn of_rows(id: LogId, rows: &[SegmentRow], chunks: &[Chunk], now: Instant) -> PartitionLog {
-        let Rows { mut segments, mut epochs, log_start, mut checkpoint } = Rows::read(rows, now);
+        let Rows {
+            mut segments,
+            mut epochs,
+            log_start,
+            mut checkpoint,
+        } = Rows::read(rows, now);
         // The next append replaces the row of a checkpoint without a chunk, which would be wrong for other batches.
-        let stale = checkpoint.take_if(|checkpoint| chunks.iter().all(|chunk| chunk.base != checkpoint.at));
+        let stale =
+            checkpoint.take_if(|checkpoint| chunks.iter().all(|chunk| chunk.base != checkpoint.at));
         let row_written = !segments.is_empty() && stale.is_none();
         if segments.is_empty() {
             let base = chunks.first().map_or(Offset::ZERO, |chunk| chunk.base);
             segments.push(Segment::open(base, now, ProducerState::default().encode()));
         }
         let base = segments.last().map_or(Offset::ZERO, |segment| segment.base);
-        let (start, facts) = checkpoint.as_ref().map_or((base, Default::default()), |of| (of.at, of.facts));
+        let (start, facts) = checkpoint
+            .as_ref()
+            .map_or((base, Default::default()), |of| (of.at, of.facts));
         // Epochs that begin in the scanned part come from its batches, because after an interrupted write the row may be
         // there without the batches.
         epochs.truncate_from_end(start.max(base.plus(1)));
@@ -380,13 +462,20 @@ impl PartitionLog {
         if let Some(active) = segments.last_mut() {
             active.facts = facts;
             active.truncate_indexes(start);
-            let snapshot = checkpoint.as_ref().map_or(&active.producers_at_base, |of| &of.producers);
+            let snapshot = checkpoint
+                .as_ref()
+                .map_or(&active.producers_at_base, |of| &of.producers);
             producers = ProducerState::decode(snapshot).unwrap_or_default();
         }
         PartitionLog {
             id,
-            config: LogConfig { tail_bytes: OPENING_TAIL_BYTES, ..LogConfig::default() },
-            log_start: log_start.max(segments.first().map(|first| first.base)).unwrap_or(base),
+            config: LogConfig {
+                tail_bytes: OPENING_TAIL_BYTES,
+                ..LogConfig::default()
+            },
+            log_start: log_start
+                .max(segments.first().map(|first| first.base))
+                .unwrap_or(base),
             log_end: start,
             durable_end: start,
             segments,
@@ -420,11 +509,18 @@ impl PartitionLog {
                 cut.bytes += size as u64;
                 cut.is_torn = false;
             } else {
-                let Some((reason, at)) = self.scan_chunk(chunk) else { continue };
+                let Some((reason, at)) = self.scan_chunk(chunk) else {
+                    continue;
+                };
                 // A seal shows that the write has reached its end.
-                let is_torn =
-                    size == chunk.bytes.len() && (chunk.base <= self.log_end || self.active().sparse);
-                *cut = Some(Cut { reason, bytes: (size - at) as u64, end: self.log_end, is_torn });
+                let is_torn = size == chunk.bytes.len()
+                    && (chunk.base <= self.log_end || self.active().sparse);
+                *cut = Some(Cut {
+                    reason,
+                    bytes: (size - at) as u64,
+                    end: self.log_end,
+                    is_torn,
+                });
                 taken = at;
             }
             if self.id != LogId::METADATA {
@@ -451,10 +547,17 @@ impl PartitionLog {
                 Ok((_, range)) | Err(range) => range,
             };
             self.damage.lost_records = lost_records(&chunk.bytes[damaged.clone()]);
-            let end = likely_end(&chunk.bytes[damaged], self.log_end.max(chunk.base)).max(chunk.base.plus(1));
+            let end = likely_end(&chunk.bytes[damaged], self.log_end.max(chunk.base))
+                .max(chunk.base.plus(1));
             self.damage.guessed_end = chunk.bytes.is_empty().then_some(end);
             let reason = CutReason::CorruptBatch(BatchError::CutShort);
-            cut.get_or_insert(Cut { reason, bytes: 0, end, is_torn: false }).end = end;
+            cut.get_or_insert(Cut {
+                reason,
+                bytes: 0,
+                end,
+                is_torn: false,
+            })
+            .end = end;
         }
         if self.log_end > end_before {
             self.empty_tail();
@@ -468,10 +571,12 @@ impl PartitionLog {
         }
         let mut taken = 0;
         for entry in stored_batches(chunk, self.active().sealed) {
-            let batch = entry.map_err(CutReason::CorruptBatch).and_then(|(_, range)| {
-                // Not copied: the chunk is a stored value of its own, so a reference keeps nothing larger in memory.
-                self.check_stored(chunk.bytes.slice(range))
-            });
+            let batch = entry
+                .map_err(CutReason::CorruptBatch)
+                .and_then(|(_, range)| {
+                    // Not copied: the chunk is a stored value of its own, so a reference keeps nothing larger in memory.
+                    self.check_stored(chunk.bytes.slice(range))
+                });
             match batch {
                 Ok(batch) => {
                     let size = batch.facts.size;
@@ -488,11 +593,15 @@ impl PartitionLog {
         let header = batch::validate_stored(&bytes).map_err(CutReason::CorruptBatch)?;
         let gap = header.base_offset > self.log_end && !self.active().sparse;
         if header.base_offset < self.log_end || gap {
-            return Err(CutReason::Gap { found: header.base_offset });
+            return Err(CutReason::Gap {
+                found: header.base_offset,
+            });
         }
         let facts = facts_of(&header, header.base_offset, &bytes);
         match (self.epochs.latest(), facts.epoch) {
-            (Some(latest), Some(found)) if found < latest => Err(CutReason::EpochWentBack { latest, found }),
+            (Some(latest), Some(found)) if found < latest => {
+                Err(CutReason::EpochWentBack { latest, found })
+            }
             _ => Ok(Batch { facts, bytes }),
         }
     }
@@ -516,7 +625,12 @@ impl PartitionLog {
     /// Deletes segments below the log start offset again. They exist if the broker crashed between writing the new row
     /// and deleting them.
     fn drop_deleted_segments(&mut self) {
-        let gone = self.segments.iter().skip(1).take_while(|next| next.base <= self.log_start).count();
+        let gone = self
+            .segments
+            .iter()
+            .skip(1)
+            .take_while(|next| next.base <= self.log_start)
+            .count();
         if gone > 0 {
             self.segments.drain(..gone);
             self.queue.delete_before(self.first_base());
@@ -543,14 +657,26 @@ impl Rows {
             }
             (found.checkpoint, is_current) = (None, false);
             match decode_with_trailer(row) {
-                Some((DecodedRow { segment, log_start, epochs, closed }, trailer)) => {
+                Some((
+                    DecodedRow {
+                        segment,
+                        log_start,
+                        epochs,
+                        closed,
+                    },
+                    trailer,
+                )) => {
                     is_current = !closed;
                     match trailer {
-                        Some(Trailer::Checkpoint(checkpoint)) => found.checkpoint = Some(checkpoint),
+                        Some(Trailer::Checkpoint(checkpoint)) => {
+                            found.checkpoint = Some(checkpoint)
+                        }
                         Some(Trailer::End(next)) => end = Some(next),
                         None => {}
                     }
-                    epochs.iter().for_each(|entry| found.epochs.assign(entry.epoch, entry.start));
+                    epochs
+                        .iter()
+                        .for_each(|entry| found.epochs.assign(entry.epoch, entry.start));
                     // The last row was written last, so its log start offset is the current one.
                     found.log_start = Some(log_start);
                     found.segments.push(segment);
@@ -559,7 +685,10 @@ impl Rows {
             }
         }
         // The first row is missing.
-        if let Some(start) = found.log_start.filter(|start| is_current && *start < found.segments[0].base) {
+        if let Some(start) = found
+            .log_start
+            .filter(|start| is_current && *start < found.segments[0].base)
+        {
             found.segments.insert(0, unknown_segment(start, now));
         }
         found
@@ -571,5 +700,9 @@ impl Rows {
 fn unknown_segment(base: Offset, now: Instant) -> Segment {
     let mut segment = Segment::open(base, now, ProducerState::default().encode());
     segment.facts.max_timestamp = Some(i64::MAX);
-    Segment { sparse: true, sealed: false, ..segment }
+    Segment {
+        sparse: true,
+        sealed: false,
+        ..segment
+    }
 }

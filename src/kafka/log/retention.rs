@@ -36,7 +36,10 @@ impl PartitionLog {
             return None;
         }
         let (from, bytes_before) = (self.log_start, self.size_bytes());
-        let mut excess = self.config.retention_bytes.map_or(0, |max| bytes_before.saturating_sub(max));
+        let mut excess = self
+            .config
+            .retention_bytes
+            .map_or(0, |max| bytes_before.saturating_sub(max));
         let mut to = from;
         let mut reason = None;
         for (at, segment) in self.segments.iter().enumerate() {
@@ -63,19 +66,30 @@ impl PartitionLog {
         if self.delete_before(to, now) != to {
             return None;
         }
-        Some(Expired { from, to, bytes: bytes_before - self.size_bytes(), reason })
+        Some(Expired {
+            from,
+            to,
+            bytes: bytes_before - self.size_bytes(),
+            reason,
+        })
     }
 
     /// Removes idempotent producers that have not written for `producer.id.expiration.ms` (Kafka's
     /// `removeExpiredProducers`).
     pub fn expire_producers(&mut self, now: Instant) {
-        self.producers.expire(now.as_timestamp(), self.config.producer_id_expiration);
+        self.producers
+            .expire(now.as_timestamp(), self.config.producer_id_expiration);
     }
 
     fn is_over(&self, segment: &Segment, now: Instant) -> bool {
-        let Some(retention) = self.config.retention else { return false };
+        let Some(retention) = self.config.retention else {
+            return false;
+        };
         // If the batches have no timestamps, the time when the segment was opened counts.
-        let newest = segment.facts.max_timestamp.unwrap_or_else(|| segment.created.as_timestamp());
+        let newest = segment
+            .facts
+            .max_timestamp
+            .unwrap_or_else(|| segment.created.as_timestamp());
         let age = now.as_timestamp().saturating_sub(newest);
         age > i64::try_from(retention.as_millis()).unwrap_or(i64::MAX)
     }

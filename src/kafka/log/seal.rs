@@ -31,9 +31,14 @@ pub(super) const SEAL_BYTES_EACH: usize = 4;
 
 /// Makes one chunk of batches.
 pub(super) fn seal<'a>(base: Offset, batches: impl Iterator<Item = &'a Bytes> + Clone) -> Chunk {
-    let size: usize = batches.clone().map(|batch| batch.len() + SEAL_BYTES_EACH).sum();
+    let size: usize = batches
+        .clone()
+        .map(|batch| batch.len() + SEAL_BYTES_EACH)
+        .sum();
     let mut bytes = BytesMut::with_capacity(size + END_BYTES);
-    batches.clone().for_each(|batch| bytes.extend_from_slice(batch));
+    batches
+        .clone()
+        .for_each(|batch| bytes.extend_from_slice(batch));
     let mut count = 0;
     for batch in batches {
         bytes.put_u32(sum(batch));
@@ -41,7 +46,10 @@ pub(super) fn seal<'a>(base: Offset, batches: impl Iterator<Item = &'a Bytes> + 
     }
     bytes.put_u32(count);
     bytes.extend_from_slice(&MARK);
-    Chunk { base, bytes: bytes.freeze() }
+    Chunk {
+        base,
+        bytes: bytes.freeze(),
+    }
 }
 
 /// A chunk's batches with their byte ranges. Ends with an error at the first batch whose header is damaged; records are
@@ -59,21 +67,30 @@ pub fn stored_batches(
         if broken {
             return None;
         }
-        let sum_there = sums.as_mut().map(|sums| sums.next().copied().map(u32::from_be_bytes));
+        let sum_there = sums
+            .as_mut()
+            .map(|sums| sums.next().copied().map(u32::from_be_bytes));
         let next = match (found.next(), sum_there) {
             // Otherwise the chunk belongs to another offset.
-            (Some(Ok((header, _))), _) if std::mem::take(&mut first) && header.base_offset != chunk.base => {
-                Err(BatchError::Inconsistent("it does not begin at the offset it is stored under"))
+            (Some(Ok((header, _))), _)
+                if std::mem::take(&mut first) && header.base_offset != chunk.base =>
+            {
+                Err(BatchError::Inconsistent(
+                    "it does not begin at the offset it is stored under",
+                ))
             }
             (Some(Ok((header, _))), _) if header.last_offset_delta < 0 => {
                 Err(BatchError::Inconsistent("it ends before it begins"))
             }
             (Some(Ok((header, range))), stored) => {
-                let same = stored.is_none_or(|stored| stored == batches.get(range.clone()).map(sum));
+                let same =
+                    stored.is_none_or(|stored| stored == batches.get(range.clone()).map(sum));
                 if same {
                     Ok((header, range))
                 } else {
-                    Err(BatchError::Inconsistent("its offset or leader epoch is not what was stored"))
+                    Err(BatchError::Inconsistent(
+                        "its offset or leader epoch is not what was stored",
+                    ))
                 }
             }
             (Some(Err(error)), _) => Err(error),
@@ -96,7 +113,9 @@ pub(super) fn parts(bytes: &[u8]) -> (&[u8], Option<&[u8]>) {
     let sealed = || {
         let (rest, mark) = bytes.split_last_chunk()?;
         let (rest, count) = rest.split_last_chunk()?;
-        let size = usize::try_from(u32::from_be_bytes(*count)).ok()?.checked_mul(SEAL_BYTES_EACH)?;
+        let size = usize::try_from(u32::from_be_bytes(*count))
+            .ok()?
+            .checked_mul(SEAL_BYTES_EACH)?;
         (*mark == MARK).then_some(rest.split_at_checked(rest.len().checked_sub(size)?)?)
     };
     sealed().map_or((bytes, None), |(batches, sums)| (batches, Some(sums)))
@@ -137,10 +156,15 @@ mod tests {
     fn batches_come_back_with_and_without_a_seal() {
         let sealed = seal(Offset(0), batches().iter());
         assert_eq!(read(&sealed), Ok(batches()));
-        let bare = Chunk { base: Offset(0), bytes: batches().concat().into() };
+        let bare = Chunk {
+            base: Offset(0),
+            bytes: batches().concat().into(),
+        };
         assert_eq!(read(&bare), Ok(batches()));
         assert_eq!(unsealed(&sealed), bare.bytes);
-        let refused = stored_batches(&bare, true).filter_map(Result::err).collect::<Vec<_>>();
+        let refused = stored_batches(&bare, true)
+            .filter_map(Result::err)
+            .collect::<Vec<_>>();
         assert_eq!(refused, [BatchError::CutShort], "where all is sealed");
     }
 
@@ -152,8 +176,14 @@ mod tests {
             for bit in 0..8 {
                 let mut bytes = sealed.bytes.to_vec();
                 bytes[second + at] ^= 1 << bit;
-                let found = read(&Chunk { base: Offset(0), bytes: bytes.into() });
-                assert!(matches!(found, Err((1, _))), "byte {at} bit {bit}: {found:?}");
+                let found = read(&Chunk {
+                    base: Offset(0),
+                    bytes: bytes.into(),
+                });
+                assert!(
+                    matches!(found, Err((1, _))),
+                    "byte {at} bit {bit}: {found:?}"
+                );
             }
         }
     }
@@ -165,14 +195,30 @@ mod tests {
         for at in batches_end..sealed.bytes.len() {
             let mut bytes = sealed.bytes.to_vec();
             bytes[at] ^= 1;
-            assert!(read(&Chunk { base: Offset(0), bytes: bytes.into() }).is_err(), "byte {at}");
+            assert!(
+                read(&Chunk {
+                    base: Offset(0),
+                    bytes: bytes.into()
+                })
+                .is_err(),
+                "byte {at}"
+            );
         }
         for end in batches_end + 1..sealed.bytes.len() {
-            let cut = Chunk { base: Offset(0), bytes: sealed.bytes.slice(..end) };
+            let cut = Chunk {
+                base: Offset(0),
+                bytes: sealed.bytes.slice(..end),
+            };
             assert!(matches!(read(&cut), Err((3, _))), "cut to {end}");
         }
         let mut bytes = sealed.bytes.to_vec();
         bytes.drain(batches_end - batches()[2].len()..batches_end);
-        assert_eq!(read(&Chunk { base: Offset(0), bytes: bytes.into() }), Err((2, BatchError::CutShort)));
+        assert_eq!(
+            read(&Chunk {
+                base: Offset(0),
+                bytes: bytes.into()
+            }),
+            Err((2, BatchError::CutShort))
+        );
     }
 }

@@ -146,16 +146,27 @@ impl Segment {
         if (self.facts.size_bytes + batch.size as u64) / index_bytes > indexed
             && let Some(timestamp) = self.facts.max_timestamp
         {
-            self.time_index.push(TimeIndexEntry { timestamp, offset: batch.base });
+            self.time_index.push(TimeIndexEntry {
+                timestamp,
+                offset: batch.base,
+            });
         }
         self.facts.note(batch);
     }
 
     /// Merges this segment and the next one, both clean, into one that ends at `end`. `None` if it would be too large.
-    pub(super) fn merged_with(&self, next: &Segment, segment_bytes: u64, end: Offset) -> Option<Segment> {
+    pub(super) fn merged_with(
+        &self,
+        next: &Segment,
+        segment_bytes: u64,
+        end: Offset,
+    ) -> Option<Segment> {
         let size_bytes = self.facts.size_bytes + next.facts.size_bytes;
         let offsets = end.0 - self.base.0;
-        if self.cleaned_to != Some(next.base) || size_bytes > segment_bytes || offsets > i64::from(i32::MAX) {
+        if self.cleaned_to != Some(next.base)
+            || size_bytes > segment_bytes
+            || offsets > i64::from(i32::MAX)
+        {
             return None;
         }
         let facts = SegmentFacts {
@@ -163,13 +174,21 @@ impl Segment {
             first_timestamp: self.facts.first_timestamp.or(next.facts.first_timestamp),
             max_timestamp: self.facts.max_timestamp.max(next.facts.max_timestamp),
         };
-        let between =
-            self.facts.max_timestamp.map(|timestamp| TimeIndexEntry { timestamp, offset: next.base });
+        let between = self.facts.max_timestamp.map(|timestamp| TimeIndexEntry {
+            timestamp,
+            offset: next.base,
+        });
         let mut time_index = self.time_index.clone();
         time_index.extend(between);
         for entry in &next.time_index {
-            let timestamp = self.facts.max_timestamp.map_or(entry.timestamp, |max| max.max(entry.timestamp));
-            time_index.push(TimeIndexEntry { timestamp, ..*entry });
+            let timestamp = self
+                .facts
+                .max_timestamp
+                .map_or(entry.timestamp, |max| max.max(entry.timestamp));
+            time_index.push(TimeIndexEntry {
+                timestamp,
+                ..*entry
+            });
         }
         let sealed = self.sealed && next.sealed;
         let aborted = [&self.aborted[..], &next.aborted].concat();
@@ -217,8 +236,18 @@ impl Segment {
         trailer: Option<Trailer>,
     ) -> SegmentRow {
         let mut body = BytesMut::with_capacity(80 + self.producers_at_base.len());
-        let flags = [(closed, FLAG_CLOSED), (self.sparse, FLAG_SPARSE), (self.sealed, FLAG_SEALED)];
-        body.put_u8(flags.iter().filter(|(set, _)| *set).map(|(_, flag)| flag).sum());
+        let flags = [
+            (closed, FLAG_CLOSED),
+            (self.sparse, FLAG_SPARSE),
+            (self.sealed, FLAG_SEALED),
+        ];
+        body.put_u8(
+            flags
+                .iter()
+                .filter(|(set, _)| *set)
+                .map(|(_, flag)| flag)
+                .sum(),
+        );
         body.put_i64(self.base.0);
         body.put_i64(log_start.0);
         body.put_u64(self.created.0);
@@ -228,8 +257,16 @@ impl Segment {
             _ if closed => (self.facts, Offset(i64::MAX)),
             _ => (SegmentFacts::default(), Offset(i64::MIN)),
         };
-        let index = &self.time_index[..self.time_index.iter().take_while(|entry| entry.offset < end).count()];
-        let aborted = &self.aborted[..self.aborted.iter().take_while(|aborted| aborted.marker < end).count()];
+        let index = &self.time_index[..self
+            .time_index
+            .iter()
+            .take_while(|entry| entry.offset < end)
+            .count()];
+        let aborted = &self.aborted[..self
+            .aborted
+            .iter()
+            .take_while(|aborted| aborted.marker < end)
+            .count()];
         body.put_u64(facts.size_bytes);
         body.put_i64(facts.first_timestamp.unwrap_or(-1));
         body.put_i64(facts.max_timestamp.unwrap_or(-1));
@@ -270,7 +307,10 @@ impl Segment {
         row.put_u8(version);
         row.put_u32(crc32c(&body));
         row.put_slice(&body);
-        SegmentRow { base: self.base, bytes: row.freeze() }
+        SegmentRow {
+            base: self.base,
+            bytes: row.freeze(),
+        }
     }
 }
 
@@ -294,14 +334,18 @@ pub fn decode_row(row: &SegmentRow) -> Option<DecodedRow> {
 
 /// The base of the next segment, if the row states it.
 pub fn row_end(row: &SegmentRow) -> Option<Offset> {
-    let Trailer::End(end) = decode_with_trailer(row)?.1? else { return None };
+    let Trailer::End(end) = decode_with_trailer(row)?.1? else {
+        return None;
+    };
     Some(end)
 }
 
 pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Option<Trailer>)> {
     let mut reader = Reader(&row.bytes);
     let version = reader.u8()?;
-    if !(ROW_VERSION_1..=ROW_VERSION_WITH_END).contains(&version) || reader.u32()? != crc32c(reader.0) {
+    if !(ROW_VERSION_1..=ROW_VERSION_WITH_END).contains(&version)
+        || reader.u32()? != crc32c(reader.0)
+    {
         return None;
     }
     let present = |value: i64| (value >= 0).then_some(value);
@@ -312,7 +356,11 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
     let base = Offset(reader.i64()?);
     let log_start = Offset(reader.i64()?);
     let created = Instant(reader.u64()?);
-    let cleaned_to = if version == ROW_VERSION_1 { None } else { present(reader.i64()?).map(Offset) };
+    let cleaned_to = if version == ROW_VERSION_1 {
+        None
+    } else {
+        present(reader.i64()?).map(Offset)
+    };
     let facts = SegmentFacts {
         size_bytes: reader.u64()?,
         first_timestamp: present(reader.i64()?),
@@ -320,11 +368,17 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
     };
     let mut epochs = Vec::new();
     for _ in 0..reader.u32()? {
-        epochs.push(EpochEntry { epoch: LeaderEpoch(reader.i32()?), start: Offset(reader.i64()?) });
+        epochs.push(EpochEntry {
+            epoch: LeaderEpoch(reader.i32()?),
+            start: Offset(reader.i64()?),
+        });
     }
     let mut time_index = Vec::new();
     for _ in 0..reader.u32()? {
-        time_index.push(TimeIndexEntry { timestamp: reader.i64()?, offset: Offset(reader.i64()?) });
+        time_index.push(TimeIndexEntry {
+            timestamp: reader.i64()?,
+            offset: Offset(reader.i64()?),
+        });
     }
     let size = reader.u32()? as usize;
     let mut producers_at_base = Bytes::copy_from_slice(reader.slice(size)?);
@@ -347,14 +401,35 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
     if version == ROW_VERSION_WITH_CHECKPOINT {
         let (at, size) = (Offset(reader.i64()?), reader.u32()? as usize);
         let producers = Bytes::copy_from_slice(reader.slice(size)?);
-        trailer = Some(Trailer::Checkpoint(Checkpoint { at, facts, producers }));
+        trailer = Some(Trailer::Checkpoint(Checkpoint {
+            at,
+            facts,
+            producers,
+        }));
     } else if version == ROW_VERSION_WITH_END {
         trailer = Some(Trailer::End(Offset(reader.i64()?)));
     }
     let whole = reader.0.is_empty() && base == row.base;
-    let segment =
-        Segment { base, created, facts, time_index, aborted, producers_at_base, sparse, sealed, cleaned_to };
-    whole.then_some((DecodedRow { segment, closed, log_start, epochs }, trailer))
+    let segment = Segment {
+        base,
+        created,
+        facts,
+        time_index,
+        aborted,
+        producers_at_base,
+        sparse,
+        sealed,
+        cleaned_to,
+    };
+    whole.then_some((
+        DecodedRow {
+            segment,
+            closed,
+            log_start,
+            epochs,
+        },
+        trailer,
+    ))
 }
 
 #[cfg(test)]
@@ -383,10 +458,21 @@ mod tests {
     #[test]
     fn a_closed_row_reads_back_whole() {
         let segment = segment();
-        let epochs = vec![EpochEntry { epoch: LeaderEpoch(3), start: Offset(10) }];
+        let epochs = vec![EpochEntry {
+            epoch: LeaderEpoch(3),
+            start: Offset(10),
+        }];
         let row = segment.encode(true, Offset(4), &epochs);
         let found = decode_row(&row);
-        assert_eq!(found, Some(DecodedRow { segment, closed: true, log_start: Offset(4), epochs }));
+        assert_eq!(
+            found,
+            Some(DecodedRow {
+                segment,
+                closed: true,
+                log_start: Offset(4),
+                epochs
+            })
+        );
     }
 
     #[test]
@@ -394,29 +480,54 @@ mod tests {
         let row = segment().encode(false, Offset(4), &[]);
         let found = decode_row(&row).expect("whole");
         assert_eq!(found.segment.facts, SegmentFacts::default());
-        assert_eq!(found.segment.producers_at_base, Bytes::from_static(b"producers"));
+        assert_eq!(
+            found.segment.producers_at_base,
+            Bytes::from_static(b"producers")
+        );
         assert!(found.segment.time_index.is_empty() && !found.closed);
     }
 
     #[test]
     fn rows_of_older_versions_are_read() {
         // One producer without batches, as in a snapshot from before transactions.
-        let old =
-            [&1u32.to_be_bytes()[..], &7i64.to_be_bytes(), &2i16.to_be_bytes(), &99i64.to_be_bytes(), &[0]];
+        let old = [
+            &1u32.to_be_bytes()[..],
+            &7i64.to_be_bytes(),
+            &2i16.to_be_bytes(),
+            &99i64.to_be_bytes(),
+            &[0],
+        ];
         let producers = ProducerState::decode_without_txns(&old.concat()).expect("a snapshot");
-        let segment = Segment { producers_at_base: old.concat().into(), ..segment() };
-        let epochs = vec![EpochEntry { epoch: LeaderEpoch(3), start: Offset(10) }];
+        let segment = Segment {
+            producers_at_base: old.concat().into(),
+            ..segment()
+        };
+        let epochs = vec![EpochEntry {
+            epoch: LeaderEpoch(3),
+            start: Offset(10),
+        }];
         let row = segment.encode(true, Offset(4), &epochs).bytes;
         // Version 2 has no aborted transactions, and version 1 no offset up to which the segment is compacted.
         let body = &row[5..row.len() - 4];
         for (version, body) in [(1, [&body[..25], &body[33..]].concat()), (2, body.to_vec())] {
             let bytes = [&[version], &crc32c(&body).to_be_bytes()[..], &body].concat();
-            let found =
-                decode_row(&SegmentRow { base: Offset(10), bytes: bytes.into() }).expect("it is read");
-            let segment = Segment { producers_at_base: producers.encode(), ..segment.clone() };
+            let found = decode_row(&SegmentRow {
+                base: Offset(10),
+                bytes: bytes.into(),
+            })
+            .expect("it is read");
+            let segment = Segment {
+                producers_at_base: producers.encode(),
+                ..segment.clone()
+            };
             assert_eq!(
                 found,
-                DecodedRow { segment, closed: true, log_start: Offset(4), epochs: epochs.clone() }
+                DecodedRow {
+                    segment,
+                    closed: true,
+                    log_start: Offset(4),
+                    epochs: epochs.clone()
+                }
             );
         }
     }
@@ -427,9 +538,22 @@ mod tests {
         for at in 0..row.bytes.len() {
             let mut bytes = row.bytes.to_vec();
             bytes[at] ^= 1;
-            assert_eq!(decode_row(&SegmentRow { base: row.base, bytes: bytes.into() }), None, "byte {at}");
+            assert_eq!(
+                decode_row(&SegmentRow {
+                    base: row.base,
+                    bytes: bytes.into()
+                }),
+                None,
+                "byte {at}"
+            );
         }
-        assert_eq!(decode_row(&SegmentRow { base: row.base, bytes: row.bytes.slice(..20) }), None);
+        assert_eq!(
+            decode_row(&SegmentRow {
+                base: row.base,
+                bytes: row.bytes.slice(..20)
+            }),
+            None
+        );
     }
 
     #[test]
@@ -438,7 +562,10 @@ mod tests {
         assert!(!segment.time_index.is_empty());
         for target in 95..115 {
             let start = segment.scan_start(target);
-            assert!(start == Offset(10) || start.0 <= 10 + (target - 100).max(0), "{target}: {start}");
+            assert!(
+                start == Offset(10) || start.0 <= 10 + (target - 100).max(0),
+                "{target}: {start}"
+            );
         }
         assert!(segment.scan_start(109) > Offset(16));
     }

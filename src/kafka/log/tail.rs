@@ -34,7 +34,13 @@ impl TailChunk {
     /// A chunk of one batch.
     pub fn new(batch: Batch, starts_segment: bool) -> TailChunk {
         let (base, next, size) = (batch.facts.base, batch.facts.next, batch.facts.size);
-        TailChunk { base, next, size, starts_segment, batches: vec![batch] }
+        TailChunk {
+            base,
+            next,
+            size,
+            starts_segment,
+            batches: vec![batch],
+        }
     }
 
     /// The chunk in its stored format.
@@ -78,7 +84,13 @@ pub(super) struct Tail {
 impl Tail {
     /// An empty tail at `start`.
     pub fn new(start: Offset, before: StateBefore) -> Tail {
-        Tail { start, before, chunks: VecDeque::new(), size: 0, batch_count: 0 }
+        Tail {
+            start,
+            before,
+            chunks: VecDeque::new(),
+            size: 0,
+            batch_count: 0,
+        }
     }
 
     /// The first offset in the tail; the log end offset if it is empty.
@@ -129,7 +141,12 @@ impl Tail {
 
     /// Removes chunks below `durable_end`, oldest first, until `memory` is at most `bytes`.
     pub fn evict_to(&mut self, durable_end: Offset, bytes: usize) {
-        while self.memory() > bytes && self.chunks.front().is_some_and(|front| front.next <= durable_end) {
+        while self.memory() > bytes
+            && self
+                .chunks
+                .front()
+                .is_some_and(|front| front.next <= durable_end)
+        {
             self.pop_front();
         }
         // A log that was busy once would keep room for its longest tail.
@@ -155,7 +172,9 @@ impl Tail {
     }
 
     fn pop_front(&mut self) {
-        let Some(front) = self.chunks.pop_front() else { return };
+        let Some(front) = self.chunks.pop_front() else {
+            return;
+        };
         self.before.note(&front.batches, front.starts_segment);
         self.size -= front.size;
         self.batch_count -= front.batches.len();
@@ -185,15 +204,27 @@ impl Tail {
     /// The producer state at the tail's end, and the sums of the segment that begins at `segment_base`, up to there.
     pub fn state_at_end(&self, segment_base: Offset) -> (ProducerState, SegmentFacts) {
         let mut state = self.before.clone();
-        self.chunks.iter().for_each(|chunk| state.note(&chunk.batches, chunk.starts_segment));
+        self.chunks
+            .iter()
+            .for_each(|chunk| state.note(&chunk.batches, chunk.starts_segment));
         let end = self.chunks.back().map_or(self.start, |chunk| chunk.next);
-        let facts = if end <= segment_base { SegmentFacts::default() } else { state.facts };
+        let facts = if end <= segment_base {
+            SegmentFacts::default()
+        } else {
+            state.facts
+        };
         (state.producers, facts)
     }
 
     /// Whole batches, from the one that contains `from` up to offset `up_to` (exclusive) or `bytes_max` bytes. With
     /// `min_one` the first batch is returned even if it is larger. `None` if the tail begins above `from`.
-    pub fn read(&self, from: Offset, up_to: Offset, bytes_max: usize, min_one: bool) -> Option<Bytes> {
+    pub fn read(
+        &self,
+        from: Offset,
+        up_to: Offset,
+        bytes_max: usize,
+        min_one: bool,
+    ) -> Option<Bytes> {
         if from < self.start {
             return None;
         }
@@ -204,7 +235,10 @@ impl Tail {
         };
         let mut picked: Vec<&Bytes> = Vec::new();
         let mut size = 0;
-        let batches = self.chunks.range(first_chunk..).flat_map(|chunk| &chunk.batches);
+        let batches = self
+            .chunks
+            .range(first_chunk..)
+            .flat_map(|chunk| &chunk.batches);
         for batch in batches.skip_while(|batch| batch.facts.next <= from) {
             let fits = size + batch.facts.size <= bytes_max || (picked.is_empty() && min_one);
             if !fits || batch.facts.next > up_to {
@@ -219,7 +253,9 @@ impl Tail {
 
 /// Joins buffers into one. A single buffer is not copied.
 pub(super) fn join<'a>(size: usize, mut pieces: impl Iterator<Item = &'a Bytes>) -> Bytes {
-    let Some(first) = pieces.next() else { return Bytes::new() };
+    let Some(first) = pieces.next() else {
+        return Bytes::new();
+    };
     if first.len() == size {
         return first.clone();
     }

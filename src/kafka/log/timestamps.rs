@@ -44,7 +44,10 @@ pub enum TimestampLookup {
 impl PartitionLog {
     /// The largest timestamp in the log, ms. Pass it to `offset_for_timestamp` to find the first record that has it.
     pub fn max_timestamp(&self) -> Option<i64> {
-        self.segments.iter().filter_map(|segment| segment.facts.max_timestamp).max()
+        self.segments
+            .iter()
+            .filter_map(|segment| segment.facts.max_timestamp)
+            .max()
     }
 
     /// The first record below `up_to` (exclusive) whose timestamp is at or after `timestamp` (ms).
@@ -88,8 +91,16 @@ impl PartitionLog {
         let up_to = up_to.min(self.log_end);
         let mut at = from;
         for (i, segment) in self.segments.iter().enumerate() {
-            let end = self.segments.get(i + 1).map_or(self.log_end, |next| next.base);
-            if end <= from || segment.facts.max_timestamp.is_none_or(|max| max < timestamp) {
+            let end = self
+                .segments
+                .get(i + 1)
+                .map_or(self.log_end, |next| next.base);
+            if end <= from
+                || segment
+                    .facts
+                    .max_timestamp
+                    .is_none_or(|max| max < timestamp)
+            {
                 continue;
             }
             at = segment.scan_start(timestamp).max(from);
@@ -97,12 +108,19 @@ impl PartitionLog {
                 return TimestampLookup::NotFound;
             }
             if at < self.tail.start() {
-                let op = IoOp::Read { log: self.id, from: at, bytes_max: LOOKUP_BYTES };
+                let op = IoOp::Read {
+                    log: self.id,
+                    from: at,
+                    bytes_max: LOOKUP_BYTES,
+                };
                 return TimestampLookup::NeedsIo { op, at };
             }
             break;
         }
-        let later = self.tail.batches().filter(|b| b.facts.next > at && b.facts.max_timestamp >= timestamp);
+        let later = self
+            .tail
+            .batches()
+            .filter(|b| b.facts.next > at && b.facts.max_timestamp >= timestamp);
         for candidate in later {
             // A broker paces the results of storage. So one request can't decompress batches of many partitions at once.
             let header = batch::BatchHeader::parse(&candidate.bytes).ok();
@@ -112,7 +130,11 @@ impl PartitionLog {
             {
                 let at = header.base_offset;
                 return TimestampLookup::NeedsIo {
-                    op: IoOp::Read { log: self.id, from: at, bytes_max: 1 },
+                    op: IoOp::Read {
+                        log: self.id,
+                        from: at,
+                        bytes_max: 1,
+                    },
                     at,
                 };
             }
@@ -129,8 +151,12 @@ impl PartitionLog {
         let header = batch::BatchHeader::parse(&bytes).ok()?;
         let (offset, timestamp) = match records::decode_records(&bytes) {
             Ok(records) => {
-                let wanted = |r: &&records::Record| r.timestamp >= timestamp && r.offset >= self.log_start;
-                records.iter().find(wanted).map(|record| (record.offset, record.timestamp))?
+                let wanted =
+                    |r: &&records::Record| r.timestamp >= timestamp && r.offset >= self.log_start;
+                records
+                    .iter()
+                    .find(wanted)
+                    .map(|record| (record.offset, record.timestamp))?
             }
             Err(_) => (header.base_offset.max(self.log_start), header.max_timestamp),
         };
@@ -138,6 +164,10 @@ impl PartitionLog {
             return Some(TimestampLookup::NotFound);
         }
         let leader_epoch = self.epoch_at(offset);
-        Some(TimestampLookup::Found(TimestampOffset { timestamp, offset, leader_epoch }))
+        Some(TimestampLookup::Found(TimestampOffset {
+            timestamp,
+            offset,
+            leader_epoch,
+        }))
     }
 }

@@ -23,10 +23,22 @@ impl PartitionLog {
     /// The aborted transactions with records between `from` and `to` (exclusive).
     pub fn aborted_between(&self, from: Offset, to: Offset) -> Vec<AbortedTxn> {
         // A marker is at or above `from` only in the segment that contains `from` and in later ones.
-        let first = self.segments.partition_point(|segment| segment.base <= from).saturating_sub(1);
+        let first = self
+            .segments
+            .partition_point(|segment| segment.base <= from)
+            .saturating_sub(1);
         let mut found = Vec::new();
-        for aborted in self.segments.iter().skip(first).flat_map(|segment| &segment.aborted) {
-            let first = if mutated(Mutation::LateAbortNotListed) { aborted.marker } else { aborted.first };
+        for aborted in self
+            .segments
+            .iter()
+            .skip(first)
+            .flat_map(|segment| &segment.aborted)
+        {
+            let first = if mutated(Mutation::LateAbortNotListed) {
+                aborted.marker
+            } else {
+                aborted.first
+            };
             if aborted.marker >= from && first < to {
                 found.push(*aborted);
             }
@@ -45,9 +57,21 @@ impl PartitionLog {
 
     /// Adds a batch to the producer state, and to the segment's list if it aborts a transaction.
     pub(super) fn note_producer(&mut self, batch: &BatchFacts) {
-        let Some(ended) = self.producers.note(batch).filter(|ended| !ended.committed) else { return };
-        let EndedTxn { producer_id, first, marker, .. } = ended;
+        let Some(ended) = self.producers.note(batch).filter(|ended| !ended.committed) else {
+            return;
+        };
+        let EndedTxn {
+            producer_id,
+            first,
+            marker,
+            ..
+        } = ended;
         let stable = self.producers.first_open_txn().unwrap_or(marker.plus(1));
-        self.active_mut().aborted.push(AbortedTxn { producer_id, first, marker, stable });
+        self.active_mut().aborted.push(AbortedTxn {
+            producer_id,
+            first,
+            marker,
+            stable,
+        });
     }
 }

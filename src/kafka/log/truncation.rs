@@ -53,7 +53,9 @@ impl PartitionLog {
     pub fn truncate_to(&mut self, offset: Offset) -> Offset {
         self.damage.truncate_from_end(offset);
         // The damage of a lost row may begin below the log start offset.
-        self.damage.without_rows.take_if(|_| offset <= self.log_start);
+        self.damage
+            .without_rows
+            .take_if(|_| offset <= self.log_start);
         if self.deleted || offset >= self.log_end {
             return self.log_end;
         }
@@ -79,7 +81,12 @@ impl PartitionLog {
     pub fn delete_before(&mut self, offset: Offset, now: Instant) -> Offset {
         let offset = offset.min(self.durable_end);
         // Deleting whole segments frees space much faster.
-        if self.is_reclaiming() && self.segments.get(1).is_some_and(|second| second.base <= offset) {
+        if self.is_reclaiming()
+            && self
+                .segments
+                .get(1)
+                .is_some_and(|second| second.base <= offset)
+        {
             self.abort_cleaning();
         }
         let busy = self.failed || self.scan.is_some() || self.is_cleaning();
@@ -96,7 +103,12 @@ impl PartitionLog {
             let row = self.open_row();
             self.queue.put_rows(vec![row], self.log_end);
         }
-        let gone = self.segments.iter().skip(1).take_while(|next| next.base <= offset).count();
+        let gone = self
+            .segments
+            .iter()
+            .skip(1)
+            .take_while(|next| next.base <= offset)
+            .count();
         self.segments.drain(..gone);
         if gone > 0 {
             self.queue.delete_before(self.first_base());
@@ -118,7 +130,12 @@ impl PartitionLog {
         self.checkpoint = None;
         let from = self.first_base();
         let mut gone: Vec<Offset> = self.segments.iter().map(|segment| segment.base).collect();
-        let below = self.segments.iter().skip(1).take_while(|next| next.base <= offset).count();
+        let below = self
+            .segments
+            .iter()
+            .skip(1)
+            .take_while(|next| next.base <= offset)
+            .count();
         self.segments.drain(..below);
         self.tail.evict_below(offset);
         let base = self.tail.start();
@@ -188,7 +205,9 @@ impl PartitionLog {
 
     /// Continues a truncation with the chunks that it needs.
     pub(super) fn continue_scan(&mut self, chunks: &[Chunk]) {
-        let Some(mut scan) = self.scan.take() else { return };
+        let Some(mut scan) = self.scan.take() else {
+            return;
+        };
         match scan.step(chunks) {
             ScanStep::More => self.scan = Some(scan),
             ScanStep::Found(kept) => {
@@ -207,7 +226,11 @@ impl PartitionLog {
     fn restart_at(&mut self, offset: Offset) {
         self.abort_cleaning();
         let producers = ProducerState::default();
-        self.segments = vec![Segment::open(offset, self.active().created, producers.encode())];
+        self.segments = vec![Segment::open(
+            offset,
+            self.active().created,
+            producers.encode(),
+        )];
         self.tail = Tail::new(offset, StateBefore::default());
         self.epochs.clear();
         self.damage = Default::default();
@@ -236,7 +259,10 @@ impl PartitionLog {
         }
         let base = self.active().base;
         let producers = ProducerState::decode(&self.active().producers_at_base).unwrap_or_default();
-        let state = StateBefore { producers, ..StateBefore::default() };
+        let state = StateBefore {
+            producers,
+            ..StateBefore::default()
+        };
         if base == to {
             self.tail = Tail::new(to, state);
         } else {
@@ -280,10 +306,18 @@ impl PartitionLog {
         // The last chunk is written again, because in storage it may end above the new end.
         let first_base = self.first_base();
         // A large chunk has only one batch, so it does not. Writing it again would use up the reserve of a full storage.
-        let is_stored = |chunk: &TailChunk| chunk.size > CHUNK_BYTES_MAX && chunk.next <= self.durable_end;
-        let keep = self.tail.last().filter(|chunk| chunk.base >= first_base && !is_stored(chunk));
+        let is_stored =
+            |chunk: &TailChunk| chunk.size > CHUNK_BYTES_MAX && chunk.next <= self.durable_end;
+        let keep = self
+            .tail
+            .last()
+            .filter(|chunk| chunk.base >= first_base && !is_stored(chunk));
         let keep = keep.map(TailChunk::to_chunk);
-        let to = if self.emptied { Offset::ZERO } else { self.log_end };
+        let to = if self.emptied {
+            Offset::ZERO
+        } else {
+            self.log_end
+        };
         let rows = self.end_rows();
         self.row_written = true;
         self.queue.cut(to, keep, rows);
@@ -295,7 +329,9 @@ impl PartitionLog {
     }
 
     pub(super) fn first_base(&self) -> Offset {
-        self.segments.first().map_or(self.log_start, |segment| segment.base)
+        self.segments
+            .first()
+            .map_or(self.log_start, |segment| segment.base)
     }
 }
 
@@ -312,7 +348,11 @@ impl Scan {
                 return ScanStep::Found(Vec::new());
             }
             let (batches, whole) = self.front(chunk);
-            let Some(next) = batches.last().map(|batch| batch.facts.next).filter(|_| whole) else {
+            let Some(next) = batches
+                .last()
+                .map(|batch| batch.facts.next)
+                .filter(|_| whole)
+            else {
                 return ScanStep::Found(batches);
             };
             // False, because the sums were empty at the segment's base.
@@ -323,14 +363,20 @@ impl Scan {
             }
         }
         // The read returned nothing new: there are no more chunks.
-        if self.at == before { ScanStep::Found(Vec::new()) } else { ScanStep::More }
+        if self.at == before {
+            ScanStep::Found(Vec::new())
+        } else {
+            ScanStep::More
+        }
     }
 
     /// The chunk's batches that end at or below the new end, and true if these are all its batches.
     fn front(&self, chunk: &Chunk) -> (Vec<Batch>, bool) {
         let mut batches = Vec::new();
         for entry in stored_batches(chunk, self.sealed) {
-            let Ok((header, range)) = entry else { return (batches, false) };
+            let Ok((header, range)) = entry else {
+                return (batches, false);
+            };
             let bytes = chunk.bytes.slice(range);
             let facts = facts_of(&header, header.base_offset, &bytes);
             if facts.next > self.to {

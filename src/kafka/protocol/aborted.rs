@@ -19,13 +19,19 @@ impl Aborted {
     /// Those of a response.
     pub fn new(mut later: Vec<AbortedTransaction>) -> Self {
         sort_short(&mut later, |a, b| a.first_offset > b.first_offset);
-        Self { later, producers: SortedSet::new() }
+        Self {
+            later,
+            producers: SortedSet::new(),
+        }
     }
 
     /// True if the batch belongs to an aborted transaction. Ask for each batch in order.
     pub fn has(&mut self, header: &BatchHeader) -> bool {
         self.begin(header);
-        header.is_transactional() && header.producer_id.is_some_and(|id| self.producers.contains(&id))
+        header.is_transactional()
+            && header
+                .producer_id
+                .is_some_and(|id| self.producers.contains(&id))
     }
 
     /// The producer of this marker has ended its transaction.
@@ -41,7 +47,10 @@ impl Aborted {
 
     /// Takes in the transactions that begin up to this batch.
     fn begin(&mut self, header: &BatchHeader) {
-        while let Some(begun) = self.later.pop_if(|next| next.first_offset < header.next_offset().0) {
+        while let Some(begun) = self
+            .later
+            .pop_if(|next| next.first_offset < header.next_offset().0)
+        {
             self.producers.insert(ProducerId(begun.producer_id.0));
         }
     }

@@ -32,7 +32,12 @@ impl AnyRequest {
     }
 
     /// Writes a whole frame, length prefix included.
-    pub fn encode(mut self, version: i16, id: i32, client_id: Option<&str>) -> Result<Bytes, DecodeError> {
+    pub fn encode(
+        mut self,
+        version: i16,
+        id: i32,
+        client_id: Option<&str>,
+    ) -> Result<Bytes, DecodeError> {
         let (key, body) = match &mut self {
             Self::Frozen(body) => (body.key() as i16, body.message()),
             Self::Added(body) => (body.key() as i16, body.message()),
@@ -55,10 +60,18 @@ pub struct AnyFrame {
 impl AnyFrame {
     /// Reads a frame (without its length prefix).
     pub fn decode(frame: Bytes) -> Result<Self, DecodeError> {
-        let key = frame.first_chunk().map_or(0, |key| i16::from_be_bytes(*key));
+        let key = frame
+            .first_chunk()
+            .map_or(0, |key| i16::from_be_bytes(*key));
         let api = Api::of(key).ok_or(unknown(key));
         let Ok(mut body) = added::ApiKey::try_from(key).map(added::Request::blank) else {
-            let RequestFrame { version, correlation_id, client_id, body, .. } = wire::decode_request(frame)?;
+            let RequestFrame {
+                version,
+                correlation_id,
+                client_id,
+                body,
+                ..
+            } = wire::decode_request(frame)?;
             return Ok(Self {
                 api: api?,
                 version,
@@ -71,12 +84,19 @@ impl AnyFrame {
             return Err(malformed("the request is larger than 512 KiB"));
         }
         let (header, rest) = wire::read_request_header(frame)?;
-        let (api, version, correlation_id) = (api?, header.request_api_version, header.correlation_id);
+        let (api, version, correlation_id) =
+            (api?, header.request_api_version, header.correlation_id);
         if !(api.versions.0..=api.versions.1).contains(&version) {
             return Err(malformed("the version is not served"));
         }
         wire::read_request_body(version, rest, body.message())?;
-        Ok(Self { api, version, correlation_id, client_id: header.client_id, body: AnyRequest::Added(body) })
+        Ok(Self {
+            api,
+            version,
+            correlation_id,
+            client_id: header.client_id,
+            body: AnyRequest::Added(body),
+        })
     }
 
     /// The frame of a response that refuses the whole request. `None` if it does not fit the version.
@@ -90,10 +110,16 @@ impl AnyFrame {
 /// recognizes the text by its beginning.
 pub fn describe_unserved_version(frame: Bytes) -> Option<String> {
     let (header, _) = wire::read_request_header(frame).ok()?;
-    let Api { name, versions: (oldest, newest), .. } = Api::of(header.request_api_key)?;
+    let Api {
+        name,
+        versions: (oldest, newest),
+        ..
+    } = Api::of(header.request_api_key)?;
     let version = header.request_api_version;
     let remedy = match version {
-        _ if (0..oldest).contains(&version) => "Kafka 4.0 has removed that version, so upgrade the client",
+        _ if (0..oldest).contains(&version) => {
+            "Kafka 4.0 has removed that version, so upgrade the client"
+        }
         _ if version > newest => "Set the client to an older protocol version",
         _ => return None,
     };
@@ -106,18 +132,30 @@ pub fn describe_unserved_version(frame: Bytes) -> Option<String> {
 /// See the module's head.
 pub fn enveloped(version: i16, mut body: added::Response) -> Response {
     // Encoding fails only for a text above 32 kB in a version that is not flexible, and those have only fixed texts.
-    let frame = wire::write_response(body.key() as i16, version, 0, body.message()).expect("it fits");
-    EnvelopeResponse::default().with_response_data(Some(frame.slice(4..))).into()
+    let frame =
+        wire::write_response(body.key() as i16, version, 0, body.message()).expect("it fits");
+    EnvelopeResponse::default()
+        .with_response_data(Some(frame.slice(4..)))
+        .into()
 }
 
 /// Writes a whole frame with a response, or with what is [`enveloped`] in it.
-pub fn encode_for_client(version: i16, correlation_id: i32, body: Response) -> Result<Bytes, DecodeError> {
+pub fn encode_for_client(
+    version: i16,
+    correlation_id: i32,
+    body: Response,
+) -> Result<Bytes, DecodeError> {
     match body {
-        Response::Envelope(EnvelopeResponse { response_data: Some(data), .. }) if data.len() >= 4 => {
-            Ok([&(data.len() as u32).to_be_bytes(), &correlation_id.to_be_bytes(), &data[4..]]
-                .concat()
-                .into())
-        }
+        Response::Envelope(EnvelopeResponse {
+            response_data: Some(data),
+            ..
+        }) if data.len() >= 4 => Ok([
+            &(data.len() as u32).to_be_bytes(),
+            &correlation_id.to_be_bytes(),
+            &data[4..],
+        ]
+        .concat()
+        .into()),
         body => wire::encode_response(version, correlation_id, body),
     }
 }
@@ -133,12 +171,19 @@ pub fn encode_request<M: ApiMessage>(
 }
 
 /// Writes a response like [`encode_request`].
-pub fn encode_response<M: ApiMessage>(version: i16, id: i32, mut body: M) -> Result<Bytes, DecodeError> {
+pub fn encode_response<M: ApiMessage>(
+    version: i16,
+    id: i32,
+    mut body: M,
+) -> Result<Bytes, DecodeError> {
     wire::write_response(M::KEY, version, id, (&mut body, M::FLEXIBLE))
 }
 
 /// Reads a response frame (without its length prefix). Also returns its correlation id.
 pub fn decode_response<M: ApiMessage>(version: i16, frame: Bytes) -> Result<(i32, M), DecodeError> {
     let mut body = M::default();
-    Ok((wire::read_response(M::KEY, version, frame, (&mut body, M::FLEXIBLE))?, body))
+    Ok((
+        wire::read_response(M::KEY, version, frame, (&mut body, M::FLEXIBLE))?,
+        body,
+    ))
 }

@@ -69,12 +69,18 @@ impl Api {
 
     /// The APIs and versions that ApiVersions reports to clients, ascending by key.
     pub fn advertised() -> impl Iterator<Item = Self> {
-        (0..256).filter_map(Self::of).filter(|api| api.caller != Caller::Peer).map(|api| match api.key {
-            // Kafka advertises Produce from version 0, although it refuses 0 to 2: older versions of
-            // librdkafka derive the broker's features from it.
-            ProduceRequest::KEY => Self { versions: (0, api.versions.1), ..api },
-            _ => api,
-        })
+        (0..256)
+            .filter_map(Self::of)
+            .filter(|api| api.caller != Caller::Peer)
+            .map(|api| match api.key {
+                // Kafka advertises Produce from version 0, although it refuses 0 to 2: older versions of
+                // librdkafka derive the broker's features from it.
+                ProduceRequest::KEY => Self {
+                    versions: (0, api.versions.1),
+                    ..api
+                },
+                _ => api,
+            })
     }
 }
 

@@ -84,10 +84,17 @@ impl BatchError {
         match self {
             BatchError::CutShort => coded!("batchShort", "the batch is cut short"),
             BatchError::TrailingBytes => coded!("batchTrailing", "bytes follow the batch"),
-            BatchError::Magic(magic) => coded!("batchMagic", "magic {magic} is not served, only 2", magic),
+            BatchError::Magic(magic) => {
+                coded!("batchMagic", "magic {magic} is not served, only 2", magic)
+            }
             BatchError::Crc { stored, computed } => {
                 let (stored, computed) = (format!("{stored:08x}"), format!("{computed:08x}"));
-                coded!("batchCrc", "the checksum is {stored}, the bytes give {computed}", stored, computed)
+                coded!(
+                    "batchCrc",
+                    "the checksum is {stored}, the bytes give {computed}",
+                    stored,
+                    computed
+                )
             }
             BatchError::Inconsistent(what) | BatchError::Records(what) => {
                 coded!("batchMalformed", "{detail}", detail = what)
@@ -162,7 +169,11 @@ impl BatchHeader {
 
     /// Offset of the last record. Does not overflow, whatever the base offset is.
     pub fn last_offset(&self) -> Offset {
-        Offset(self.base_offset.0.saturating_add(i64::from(self.last_offset_delta)))
+        Offset(
+            self.base_offset
+                .0
+                .saturating_add(i64::from(self.last_offset_delta)),
+        )
     }
 
     /// The offset after the last record.
@@ -210,17 +221,27 @@ impl BatchHeader {
 /// `sequence` plus `count`; 0 follows `i32::MAX`.
 pub fn sequence_after(sequence: i32, count: i32) -> i32 {
     let sum = i64::from(sequence) + i64::from(count);
-    if sum > i64::from(i32::MAX) { (sum - i64::from(i32::MAX) - 1) as i32 } else { sum as i32 }
+    if sum > i64::from(i32::MAX) {
+        (sum - i64::from(i32::MAX) - 1) as i32
+    } else {
+        sum as i32
+    }
 }
 
 /// The batches in `bytes`, each with its byte range. Ends with an error at an incomplete or invalid batch.
-pub fn batches(bytes: &[u8]) -> impl Iterator<Item = Result<(BatchHeader, Range<usize>), BatchError>> + '_ {
+pub fn batches(
+    bytes: &[u8],
+) -> impl Iterator<Item = Result<(BatchHeader, Range<usize>), BatchError>> + '_ {
     let mut at = 0;
     std::iter::from_fn(move || {
         let rest = bytes.get(at..).filter(|rest| !rest.is_empty())?;
         let found = BatchHeader::parse(rest).and_then(|header| {
             let size = header.size_in_bytes();
-            if size > rest.len() { Err(BatchError::CutShort) } else { Ok((header, at..at + size)) }
+            if size > rest.len() {
+                Err(BatchError::CutShort)
+            } else {
+                Ok((header, at..at + size))
+            }
         });
         at = found.as_ref().map_or(bytes.len(), |(_, range)| range.end);
         Some(found)
@@ -232,10 +253,14 @@ pub fn batches(bytes: &[u8]) -> impl Iterator<Item = Result<(BatchHeader, Range<
 pub fn validate_batch(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
     let header = validate_stored(bytes)?;
     if header.record_count <= 0 || header.last_offset_delta != header.record_count - 1 {
-        return Err(BatchError::Inconsistent("the record count does not fit the last offset delta"));
+        return Err(BatchError::Inconsistent(
+            "the record count does not fit the last offset delta",
+        ));
     }
     if header.delete_horizon().is_some() {
-        return Err(BatchError::Inconsistent("a delete horizon, which only compaction sets"));
+        return Err(BatchError::Inconsistent(
+            "a delete horizon, which only compaction sets",
+        ));
     }
     Ok(header)
 }
@@ -252,20 +277,26 @@ pub fn validate_stored(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
     }
     let computed = crc32c(bytes.get(CRC_STARTS..).unwrap_or_default());
     if computed != header.crc {
-        return Err(BatchError::Crc { stored: header.crc, computed });
+        return Err(BatchError::Crc {
+            stored: header.crc,
+            computed,
+        });
     }
     if header.compression().is_none() {
         return Err(BatchError::Inconsistent("the compression codec is unknown"));
     }
     let records_max = i64::from(header.last_offset_delta) + 1;
-    if header.last_offset_delta < 0 || !(0..=records_max).contains(&i64::from(header.record_count)) {
+    if header.last_offset_delta < 0 || !(0..=records_max).contains(&i64::from(header.record_count))
+    {
         return Err(BatchError::Inconsistent("more records than offsets"));
     }
     if header.producer_id.is_some() && header.producer_epoch.0 < 0 {
         return Err(BatchError::Inconsistent("a producer id without an epoch"));
     }
     if header.is_transactional() && header.producer_id.is_none() {
-        return Err(BatchError::Inconsistent("a transactional batch without a producer id"));
+        return Err(BatchError::Inconsistent(
+            "a transactional batch without a producer id",
+        ));
     }
     Ok(header)
 }
@@ -305,15 +336,25 @@ pub fn set_max_timestamp(batch: &mut [u8], timestamp: i64) {
 
 /// Moves all timestamps of a whole batch so that the largest becomes `latest`, and updates its checksum.
 pub fn move_timestamps(batch: &mut [u8], header: &BatchHeader, latest: i64) {
-    let base = header.base_timestamp.wrapping_add(latest.wrapping_sub(header.max_timestamp));
+    let base = header
+        .base_timestamp
+        .wrapping_add(latest.wrapping_sub(header.max_timestamp));
     put(batch, 27, &base.to_be_bytes());
     set_max_timestamp(batch, latest);
 }
 
 /// Sets codec, length and checksum of a batch whose records were replaced.
 pub(super) fn set_compression(batch: &mut [u8], header: &BatchHeader, codec: Compression) {
-    put(batch, 8, &((batch.len() - LENGTH_STARTS) as i32).to_be_bytes());
-    put(batch, 21, &((header.attributes & !7) | codec.bits()).to_be_bytes());
+    put(
+        batch,
+        8,
+        &((batch.len() - LENGTH_STARTS) as i32).to_be_bytes(),
+    );
+    put(
+        batch,
+        21,
+        &((header.attributes & !7) | codec.bits()).to_be_bytes(),
+    );
     renew_crc(batch);
 }
 
@@ -324,7 +365,11 @@ pub fn set_producer(
     transactional: bool,
 ) {
     if let Some(attributes) = batch.get_mut(22) {
-        *attributes = if transactional { *attributes | TRANSACTIONAL } else { *attributes & !TRANSACTIONAL };
+        *attributes = if transactional {
+            *attributes | TRANSACTIONAL
+        } else {
+            *attributes & !TRANSACTIONAL
+        };
     }
     put(batch, 43, &id.0.to_be_bytes());
     put(batch, 51, &epoch.0.to_be_bytes());

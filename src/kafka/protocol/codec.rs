@@ -154,7 +154,11 @@ impl Codec {
         version: i16,
         flexible_since: i16,
     ) -> Result<Bytes, &'static str> {
-        Codec { is_request: true, ..Codec::new(Io::Read(bytes), version, flexible_since) }.rest_after(message)
+        Codec {
+            is_request: true,
+            ..Codec::new(Io::Read(bytes), version, flexible_since)
+        }
+        .rest_after(message)
     }
 
     /// Reads the first fields of a message, which `start` lists. The others need not be in `bytes`.
@@ -179,7 +183,12 @@ impl Codec {
 
     /// Sets each field of a message to a random value.
     #[cfg(test)]
-    pub fn invent(rng: tabmq_base::rng::Rng, message: &mut dyn Record, version: i16, flexible_since: i16) {
+    pub fn invent(
+        rng: tabmq_base::rng::Rng,
+        message: &mut dyn Record,
+        version: i16,
+        flexible_since: i16,
+    ) {
         Codec::new(Io::Invent(rng), version, flexible_since).record(message);
     }
 
@@ -251,7 +260,9 @@ impl Codec {
             let tag = self.get_varint();
             let size = self.get_varint() as usize;
             let value = self.take(size);
-            let Io::Read(rest) = std::mem::replace(&mut self.io, Io::Read(value)) else { return };
+            let Io::Read(rest) = std::mem::replace(&mut self.io, Io::Read(value)) else {
+                return;
+            };
             if self.error.is_some() {
                 return;
             }
@@ -349,11 +360,21 @@ impl Codec {
     fn length(&mut self, length: Option<usize>, size: Length) -> Option<usize> {
         let nullable = std::mem::take(&mut self.nullable);
         if !self.reads() {
-            let written = if nullable { length } else { Some(length.unwrap_or(0)) };
+            let written = if nullable {
+                length
+            } else {
+                Some(length.unwrap_or(0))
+            };
             match size {
-                _ if self.flexible => self.put_varint(written.map_or(0, |length| length as u32 + 1)),
-                Length::Short if length > Some(i16::MAX as usize) => self.fail("a text is too long"),
-                Length::Short => self.put(&written.map_or(-1, |length| length as i16).to_be_bytes()),
+                _ if self.flexible => {
+                    self.put_varint(written.map_or(0, |length| length as u32 + 1))
+                }
+                Length::Short if length > Some(i16::MAX as usize) => {
+                    self.fail("a text is too long")
+                }
+                Length::Short => {
+                    self.put(&written.map_or(-1, |length| length as i16).to_be_bytes())
+                }
                 Length::Long => self.put(&written.map_or(-1, |length| length as i32).to_be_bytes()),
             }
             return length;
@@ -400,15 +421,21 @@ impl Codec {
     /// Writes the length of an array, or returns the one that is read.
     fn count(&mut self, length: Option<usize>) -> Option<usize> {
         let length = self.length(length, Length::Long)?;
-        let Io::Read(rest) = &self.io else { return Some(length) };
+        let Io::Read(rest) = &self.io else {
+            return Some(length);
+        };
         self.elements = self.elements.saturating_add(length);
         let name_bytes = self.name_bytes.map_or(0, |(first, last)| first.max(last));
-        self.name_copies_bytes = self.name_copies_bytes.saturating_add(name_bytes.saturating_mul(length));
+        self.name_copies_bytes = self
+            .name_copies_bytes
+            .saturating_add(name_bytes.saturating_mul(length));
         let error = match self.is_request {
             // Each element has at least one byte.
             _ if length > rest.len() => "it ends too early",
             true if length > ARRAY_LENGTH_MAX => "an array is above the limit of 32768 elements",
-            true if self.elements > ELEMENTS_MAX => "its arrays are above the limit of 524288 elements",
+            true if self.elements > ELEMENTS_MAX => {
+                "its arrays are above the limit of 524288 elements"
+            }
             true if self.name_copies_bytes > NAME_COPIES_BYTES_MAX => {
                 "its names, counted for each element under them, are above the limit of 256 MiB"
             }

@@ -191,7 +191,9 @@ impl<'a> Reader<'a> {
             0 => Ok(None),
             length => {
                 let bytes = self.take(length as usize - 1)?;
-                String::from_utf8(bytes.to_vec()).map(Some).map_err(|_| Malformed)
+                String::from_utf8(bytes.to_vec())
+                    .map(Some)
+                    .map_err(|_| Malformed)
             }
         }
     }

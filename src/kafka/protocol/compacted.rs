@@ -53,7 +53,8 @@ pub fn compact_batch(
     let over = horizon.is_some_and(|horizon| tombstones.now >= horizon);
     let mut records = decode_records(batch)?;
     let before = records.len();
-    let expired = |record: &Record| over && record.value.is_none() && record.offset < tombstones.below;
+    let expired =
+        |record: &Record| over && record.value.is_none() && record.offset < tombstones.below;
     records.retain(|record| keep(record) && !expired(record));
     let new_horizon = (horizon.is_none() && records.iter().any(|record| record.value.is_none()))
         .then(|| tombstones.now.saturating_add(tombstones.retention_ms));
@@ -80,7 +81,8 @@ pub fn compact_marker(
         Some(_) => Ok(Compacted::Unchanged),
         None => {
             let horizon = tombstones.now.saturating_add(tombstones.retention_ms);
-            rewrite(batch, &header, &decode_records(batch)?, Some(horizon)).map(Compacted::Rewritten)
+            rewrite(batch, &header, &decode_records(batch)?, Some(horizon))
+                .map(Compacted::Rewritten)
         }
     }
 }
@@ -98,13 +100,23 @@ fn rewrite(
     };
     let max_timestamp = match header.is_log_append_time() {
         true => header.max_timestamp,
-        false => records.iter().map(|record| record.timestamp).max().unwrap_or(header.max_timestamp),
+        false => records
+            .iter()
+            .map(|record| record.timestamp)
+            .max()
+            .unwrap_or(header.max_timestamp),
     };
     let mut body = Vec::new();
     for record in records {
         let offset_delta = (record.offset.0 - header.base_offset.0) as i32;
         let deltas = (record.timestamp.wrapping_sub(base_timestamp), offset_delta);
-        put_record(&mut body, deltas, record.key.as_deref(), record.value.as_deref(), &record.headers);
+        put_record(
+            &mut body,
+            deltas,
+            record.key.as_deref(),
+            record.value.as_deref(),
+            &record.headers,
+        );
     }
     let mut attributes = header.attributes & !DELETE_HORIZON;
     if horizon.is_some() {
@@ -140,16 +152,28 @@ mod tests {
     use crate::records::{BatchBuilder, BatchOptions};
     use tabmq_base::types::{Compression, LeaderEpoch, ProducerEpoch, ProducerId};
 
-    const TOMBSTONES: Tombstones = Tombstones { now: 10_000, retention_ms: 500, below: Offset(104) };
+    const TOMBSTONES: Tombstones = Tombstones {
+        now: 10_000,
+        retention_ms: 500,
+        below: Offset(104),
+    };
 
     /// Four records at offset 100: a, b, a tombstone of c, d.
     fn batch(compression: Compression) -> Bytes {
         let producer = Some((ProducerId(7), ProducerEpoch(1), 5));
-        let mut builder =
-            BatchBuilder::new(BatchOptions { compression, producer, ..BatchOptions::default() });
+        let mut builder = BatchBuilder::new(BatchOptions {
+            compression,
+            producer,
+            ..BatchOptions::default()
+        });
         for (at, key) in ["a", "b", "c", "d"].iter().enumerate() {
             let value = (*key != "c").then_some(&b"value"[..]);
-            builder.push(1000 + at as i64, Some(key.as_bytes()), value, &[("h".into(), None)]);
+            builder.push(
+                1000 + at as i64,
+                Some(key.as_bytes()),
+                value,
+                &[("h".into(), None)],
+            );
         }
         let mut batch = builder.build().to_vec();
         set_base_offset(&mut batch, Offset(100));
@@ -166,11 +190,21 @@ mod tests {
 
     #[test]
     fn a_batch_that_outgrows_the_limit_for_decompression_stays_readable() {
-        let mut builder =
-            BatchBuilder::new(BatchOptions { compression: Compression::Lz4, ..BatchOptions::default() });
-        builder.push(1000, Some(b"a"), Some(&vec![0; DECOMPRESSED_BYTES_MAX - 22]), &[]);
+        let mut builder = BatchBuilder::new(BatchOptions {
+            compression: Compression::Lz4,
+            ..BatchOptions::default()
+        });
+        builder.push(
+            1000,
+            Some(b"a"),
+            Some(&vec![0; DECOMPRESSED_BYTES_MAX - 22]),
+            &[],
+        );
         builder.push(1000, Some(b"b"), None, &[]);
-        assert_eq!(builder.size_in_bytes() - BATCH_HEADER_BYTES, DECOMPRESSED_BYTES_MAX);
+        assert_eq!(
+            builder.size_in_bytes() - BATCH_HEADER_BYTES,
+            DECOMPRESSED_BYTES_MAX
+        );
         let before = builder.build();
         assert!(decode_records(&rewritten(&before, 10_000, |_| true)) == decode_records(&before));
     }
@@ -179,12 +213,26 @@ mod tests {
     fn a_compacted_batch_keeps_its_offsets_and_producer_and_its_other_records_unchanged() {
         for codec in Compression::ALL {
             let before = batch(codec);
-            let after = rewritten(&before, 10_000, |record| record.key.as_deref() != Some(b"b"));
-            let (old, new) = (BatchHeader::parse(&before).unwrap(), validate_stored(&after).unwrap());
-            assert_eq!((new.base_offset, new.next_offset()), (old.base_offset, old.next_offset()));
+            let after = rewritten(&before, 10_000, |record| {
+                record.key.as_deref() != Some(b"b")
+            });
+            let (old, new) = (
+                BatchHeader::parse(&before).unwrap(),
+                validate_stored(&after).unwrap(),
+            );
+            assert_eq!(
+                (new.base_offset, new.next_offset()),
+                (old.base_offset, old.next_offset())
+            );
             assert_eq!(new.partition_leader_epoch, old.partition_leader_epoch);
-            assert_eq!((new.producer_id, new.last_sequence()), (old.producer_id, old.last_sequence()));
-            assert_eq!((new.compression(), new.record_count), (old.compression(), 3));
+            assert_eq!(
+                (new.producer_id, new.last_sequence()),
+                (old.producer_id, old.last_sequence())
+            );
+            assert_eq!(
+                (new.compression(), new.record_count),
+                (old.compression(), 3)
+            );
             let expected: Vec<Record> = decode_records(&before)
                 .unwrap()
                 .into_iter()
@@ -197,27 +245,61 @@ mod tests {
     #[test]
     fn a_tombstone_is_removed_only_after_the_delete_horizon_that_its_first_compaction_set() {
         let first = rewritten(&batch(Compression::None), 10_000, |_| true);
-        assert_eq!(BatchHeader::parse(&first).unwrap().delete_horizon(), Some(10_500));
-        assert_eq!(decode_records(&first).unwrap(), decode_records(&batch(Compression::None)).unwrap());
-        let at = |now| compact_batch(&first, Tombstones { now, ..TOMBSTONES }, false, |_| true).unwrap();
+        assert_eq!(
+            BatchHeader::parse(&first).unwrap().delete_horizon(),
+            Some(10_500)
+        );
+        assert_eq!(
+            decode_records(&first).unwrap(),
+            decode_records(&batch(Compression::None)).unwrap()
+        );
+        let at =
+            |now| compact_batch(&first, Tombstones { now, ..TOMBSTONES }, false, |_| true).unwrap();
         assert_eq!(at(10_499), Compacted::Unchanged);
-        let not_noted = Tombstones { now: 10_500, below: Offset(102), ..TOMBSTONES };
-        assert_eq!(compact_batch(&first, not_noted, false, |_| true), Ok(Compacted::Unchanged));
-        let Compacted::Rewritten(last) = at(10_500) else { panic!("the tombstone stays") };
-        let keys: Vec<_> = decode_records(&last).unwrap().into_iter().map(|r| r.key.unwrap()).collect();
+        let not_noted = Tombstones {
+            now: 10_500,
+            below: Offset(102),
+            ..TOMBSTONES
+        };
+        assert_eq!(
+            compact_batch(&first, not_noted, false, |_| true),
+            Ok(Compacted::Unchanged)
+        );
+        let Compacted::Rewritten(last) = at(10_500) else {
+            panic!("the tombstone stays")
+        };
+        let keys: Vec<_> = decode_records(&last)
+            .unwrap()
+            .into_iter()
+            .map(|r| r.key.unwrap())
+            .collect();
         assert_eq!(keys, ["a", "b", "d"]);
     }
 
     #[test]
     fn a_batch_without_records_is_removed_unless_it_has_its_producers_last_sequence() {
         let batch = batch(Compression::Gzip);
-        assert_eq!(compact_batch(&batch, TOMBSTONES, false, |_| false), Ok(Compacted::Gone));
-        let Ok(Compacted::Rewritten(empty)) = compact_batch(&batch, TOMBSTONES, true, |_| false) else {
+        assert_eq!(
+            compact_batch(&batch, TOMBSTONES, false, |_| false),
+            Ok(Compacted::Gone)
+        );
+        let Ok(Compacted::Rewritten(empty)) = compact_batch(&batch, TOMBSTONES, true, |_| false)
+        else {
             panic!("the batch is gone")
         };
         let header = validate_stored(&empty).unwrap();
-        assert_eq!((header.record_count, header.next_offset(), header.last_sequence()), (0, Offset(104), 8));
+        assert_eq!(
+            (
+                header.record_count,
+                header.next_offset(),
+                header.last_sequence()
+            ),
+            (0, Offset(104), 8)
+        );
         assert_eq!(decode_records(&empty).unwrap(), []);
-        assert_eq!(compact_batch(&empty, TOMBSTONES, true, |_| false), Ok(Compacted::Unchanged));
+        assert_eq!(
+            compact_batch(&empty, TOMBSTONES, true, |_| false),
+            Ok(Compacted::Unchanged)
+        );
     }
 }

@@ -23,34 +23,56 @@ pub fn encode_subscription(topics: &[TopicName]) -> Bytes {
 }
 
 /// Encodes the subscription of a member that keeps its partitions while it joins (KIP-429).
-pub fn encode_owning_subscription(topics: &[TopicName], owned: &SortedMap<TopicName, Vec<i32>>) -> Bytes {
+pub fn encode_owning_subscription(
+    topics: &[TopicName],
+    owned: &SortedMap<TopicName, Vec<i32>>,
+) -> Bytes {
     let owned = owned.iter().map(|(topic, partitions)| {
         Owned::default()
-            .with_topic(messages::TopicName(StrBytes::from_string(topic.to_string())))
+            .with_topic(messages::TopicName(StrBytes::from_string(
+                topic.to_string(),
+            )))
             .with_partitions(partitions.clone())
     });
-    write(subscription(topics).with_owned_partitions(owned.collect()), OWNED_VERSION)
+    write(
+        subscription(topics).with_owned_partitions(owned.collect()),
+        OWNED_VERSION,
+    )
 }
 
 fn subscription(topics: &[TopicName]) -> ConsumerProtocolSubscription {
-    let names = topics.iter().map(|topic| StrBytes::from_string(topic.to_string())).collect();
+    let names = topics
+        .iter()
+        .map(|topic| StrBytes::from_string(topic.to_string()))
+        .collect();
     ConsumerProtocolSubscription::default().with_topics(names)
 }
 
 /// The topics of a member's subscription; `None` if it is malformed.
 pub fn decode_subscription(bytes: &Bytes) -> Option<Vec<TopicName>> {
     let subscription: ConsumerProtocolSubscription = read(bytes)?;
-    Some(subscription.topics.iter().map(|topic| TopicName::from(topic.as_str())).collect())
+    Some(
+        subscription
+            .topics
+            .iter()
+            .map(|topic| TopicName::from(topic.as_str()))
+            .collect(),
+    )
 }
 
 /// Encodes a member's assignment.
 pub fn encode_assignment(topics: &SortedMap<TopicName, Vec<i32>>) -> Bytes {
     let topics = topics.iter().map(|(topic, partitions)| {
         TopicPartition::default()
-            .with_topic(messages::TopicName(StrBytes::from_string(topic.to_string())))
+            .with_topic(messages::TopicName(StrBytes::from_string(
+                topic.to_string(),
+            )))
             .with_partitions(partitions.clone())
     });
-    write(ConsumerProtocolAssignment::default().with_assigned_partitions(topics.collect()), VERSION)
+    write(
+        ConsumerProtocolAssignment::default().with_assigned_partitions(topics.collect()),
+        VERSION,
+    )
 }
 
 /// A member's assignment; `None` if it is malformed. No bytes mean an empty assignment.
@@ -60,22 +82,33 @@ pub fn decode_assignment(bytes: &Bytes) -> Option<SortedMap<TopicName, Vec<i32>>
     }
     let assignment: ConsumerProtocolAssignment = read(bytes)?;
     let topics = assignment.assigned_partitions.into_iter();
-    Some(topics.map(|topic| (TopicName::from(topic.topic.as_str()), topic.partitions)).collect())
+    Some(
+        topics
+            .map(|topic| (TopicName::from(topic.topic.as_str()), topic.partitions))
+            .collect(),
+    )
 }
 
 /// The partitions that a member still has, from its subscription. Versions before 1 do not have them.
 pub fn decode_owned(subscription: &Bytes) -> SortedMap<TopicName, Vec<i32>> {
-    let version = subscription.first_chunk().map_or(0, |version| i16::from_be_bytes(*version));
+    let version = subscription
+        .first_chunk()
+        .map_or(0, |version| i16::from_be_bytes(*version));
     // kafkajs says 1 but leaves the partitions out.
     let read: Option<ConsumerProtocolSubscription> = decode_numbered(subscription.clone(), version);
-    let topics = read.into_iter().flat_map(|subscription| subscription.owned_partitions);
-    topics.map(|topic| (TopicName::from(topic.topic.as_str()), topic.partitions)).collect()
+    let topics = read
+        .into_iter()
+        .flat_map(|subscription| subscription.owned_partitions);
+    topics
+        .map(|topic| (TopicName::from(topic.topic.as_str()), topic.partitions))
+        .collect()
 }
 
 /// True if an assignment has data for the member's own assignor.
 pub fn has_user_data(assignment: &Bytes) -> bool {
     let read: Option<ConsumerProtocolAssignment> = read(assignment);
-    read.and_then(|assignment| assignment.user_data).is_some_and(|data| !data.is_empty())
+    read.and_then(|assignment| assignment.user_data)
+        .is_some_and(|data| !data.is_empty())
 }
 
 fn write(mut message: impl Message, version: i16) -> Bytes {
@@ -93,7 +126,9 @@ fn read<M: Message>(bytes: &Bytes) -> Option<M> {
     rest.try_get_i16().ok()?;
     let mut message = M::default();
     // Later versions only add fields at the end. They are not read, because kafkajs writes version 1 without these fields.
-    Codec::read(rest, &mut message, VERSION, i16::MAX).ok().map(|_| message)
+    Codec::read(rest, &mut message, VERSION, i16::MAX)
+        .ok()
+        .map(|_| message)
 }
 
 #[cfg(test)]
@@ -103,10 +138,16 @@ mod tests {
     #[test]
     fn subscriptions_and_assignments_are_read_as_they_were_written() {
         let topics = vec![TopicName::from("a"), TopicName::from("b")];
-        assert_eq!(decode_subscription(&encode_subscription(&topics)), Some(topics));
+        assert_eq!(
+            decode_subscription(&encode_subscription(&topics)),
+            Some(topics)
+        );
         let topics = SortedMap::from([(TopicName::from("a"), vec![0, 2])]);
         assert_eq!(decode_assignment(&encode_assignment(&topics)), Some(topics));
-        assert_eq!(decode_subscription(&Bytes::from_static(&[0, 0, 0x7f, 0xff])), None);
+        assert_eq!(
+            decode_subscription(&Bytes::from_static(&[0, 0, 0x7f, 0xff])),
+            None
+        );
     }
 
     #[test]

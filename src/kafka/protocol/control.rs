@@ -51,7 +51,12 @@ pub enum ControlRecord {
 }
 
 /// The LeaderChange batch that a quorum's leader appends first in its epoch.
-pub fn leader_change(timestamp: i64, leader: BrokerId, voters: &[BrokerId], granted: &[BrokerId]) -> Bytes {
+pub fn leader_change(
+    timestamp: i64,
+    leader: BrokerId,
+    voters: &[BrokerId],
+    granted: &[BrokerId],
+) -> Bytes {
     let voter = |id: &BrokerId| leader_change_message::Voter::default().with_voter_id(id.0);
     let list = |ids: &[BrokerId]| ids.iter().map(voter).collect();
     let mut message = LeaderChangeMessage::default()
@@ -59,7 +64,12 @@ pub fn leader_change(timestamp: i64, leader: BrokerId, voters: &[BrokerId], gran
         .with_leader_id(messages::BrokerId(leader.0))
         .with_voters(list(voters))
         .with_granting_voters(list(granted));
-    match Codec::write(BytesMut::new(), &mut message, 0, LeaderChangeMessage::FLEXIBLE) {
+    match Codec::write(
+        BytesMut::new(),
+        &mut message,
+        0,
+        LeaderChangeMessage::FLEXIBLE,
+    ) {
         Ok(value) => batch_of(timestamp, [(LEADER_CHANGE, value.to_vec())]),
         Err(error) => panic!("a leader change of plain ids can't be written: {error}"),
     }
@@ -71,7 +81,10 @@ pub fn control_batch(timestamp: i64, records: &[ControlRecord]) -> Bytes {
 }
 
 fn batch_of(timestamp: i64, records: impl IntoIterator<Item = (i16, Vec<u8>)>) -> Bytes {
-    let mut batch = BatchBuilder::new(BatchOptions { control: true, ..BatchOptions::default() });
+    let mut batch = BatchBuilder::new(BatchOptions {
+        control: true,
+        ..BatchOptions::default()
+    });
     for (kind, value) in records {
         let mut key = [0u8; 4];
         key[2..].copy_from_slice(&kind.to_be_bytes());
@@ -84,11 +97,14 @@ fn batch_of(timestamp: i64, records: impl IntoIterator<Item = (i16, Vec<u8>)>) -
 pub fn read_control(batch: &Bytes) -> Result<Vec<(Offset, ControlRecord)>, BatchError> {
     let mut found = Vec::new();
     for record in decode_records(batch)? {
-        let (Some([_, _, kind @ ..]), Some(value)) = (record.key.as_deref(), record.value.as_deref()) else {
+        let (Some([_, _, kind @ ..]), Some(value)) =
+            (record.key.as_deref(), record.value.as_deref())
+        else {
             return Err(BatchError::Records("a control record without key or value"));
         };
         let kind = <[u8; 2]>::try_from(kind).map(i16::from_be_bytes);
-        let kind = kind.map_err(|_| BatchError::Records("a control record's key has another size"))?;
+        let kind =
+            kind.map_err(|_| BatchError::Records("a control record's key has another size"))?;
         let decoded = ControlRecord::decode(kind, value);
         let decoded = decoded.map_err(|_| BatchError::Records("a control record can't be read"))?;
         found.extend(decoded.map(|decoded| (record.offset, decoded)));
@@ -137,13 +153,19 @@ impl ControlRecord {
         let mut r = Reader::new(value);
         let version = r.i16()?;
         let record = match kind {
-            SNAPSHOT_HEADER => ControlRecord::SnapshotHeader { last_timestamp: r.i64()? },
+            SNAPSHOT_HEADER => ControlRecord::SnapshotHeader {
+                last_timestamp: r.i64()?,
+            },
             SNAPSHOT_FOOTER => ControlRecord::SnapshotFooter,
             KRAFT_VERSION => ControlRecord::KraftVersion(r.i16()?),
             KRAFT_VOTERS => ControlRecord::Voters(r.array(read_voter)?),
             _ => return Ok(None),
         };
-        if version == 0 { Ok(Some(record)) } else { Err(Malformed) }
+        if version == 0 {
+            Ok(Some(record))
+        } else {
+            Err(Malformed)
+        }
     }
 }
 
@@ -158,7 +180,11 @@ fn read_voter(r: &mut Reader<'_>) -> Result<Voter, Malformed> {
     let (_min, _max) = (r.i16()?, r.i16()?);
     r.tagged()?;
     r.tagged()?;
-    Ok(Voter { id, directory, endpoint: endpoints.into_iter().next() })
+    Ok(Voter {
+        id,
+        directory,
+        endpoint: endpoints.into_iter().next(),
+    })
 }
 
 #[cfg(test)]
@@ -174,8 +200,16 @@ mod tests {
             ControlRecord::SnapshotHeader { last_timestamp: 7 },
             ControlRecord::KraftVersion(1),
             ControlRecord::Voters(vec![
-                Voter { id: BrokerId(1), directory: Uuid::from_u128(9), endpoint },
-                Voter { id: BrokerId(2), directory: Uuid::nil(), endpoint: None },
+                Voter {
+                    id: BrokerId(1),
+                    directory: Uuid::from_u128(9),
+                    endpoint,
+                },
+                Voter {
+                    id: BrokerId(2),
+                    directory: Uuid::nil(),
+                    endpoint: None,
+                },
             ]),
             ControlRecord::SnapshotFooter,
         ]
@@ -184,8 +218,16 @@ mod tests {
     #[test]
     fn control_records_are_read_as_they_were_written() {
         let read = read_control(&control_batch(5, &samples())).unwrap();
-        assert_eq!(read.iter().map(|(offset, _)| offset.0).collect::<Vec<_>>(), [0, 1, 2, 3]);
-        assert_eq!(read.into_iter().map(|(_, record)| record).collect::<Vec<_>>(), samples());
+        assert_eq!(
+            read.iter().map(|(offset, _)| offset.0).collect::<Vec<_>>(),
+            [0, 1, 2, 3]
+        );
+        assert_eq!(
+            read.into_iter()
+                .map(|(_, record)| record)
+                .collect::<Vec<_>>(),
+            samples()
+        );
         let change = leader_change(5, BrokerId(1), &[BrokerId(1)], &[BrokerId(1)]);
         assert_eq!(read_control(&change), Ok(Vec::new()));
     }
@@ -193,12 +235,28 @@ mod tests {
     #[test]
     fn control_records_have_kafkas_schemas() {
         let samples = samples();
-        let header = SnapshotHeaderRecord::decode(&mut Bytes::from(samples[0].encode().1), 0).unwrap();
-        assert_eq!((header.version, header.last_contained_log_timestamp), (0, 7));
+        let header =
+            SnapshotHeaderRecord::decode(&mut Bytes::from(samples[0].encode().1), 0).unwrap();
+        assert_eq!(
+            (header.version, header.last_contained_log_timestamp),
+            (0, 7)
+        );
         let voters = VotersRecord::decode(&mut Bytes::from(samples[2].encode().1), 0).unwrap();
         let first = &voters.voters[0];
-        assert_eq!((first.voter_id.0, first.voter_directory_id), (1, Uuid::from_u128(9)));
-        assert_eq!((first.endpoints[0].host.as_str(), first.endpoints[0].port), ("broker-1", 9092));
-        assert_eq!((first.k_raft_version_feature.max_supported_version, voters.voters.len()), (1, 2));
+        assert_eq!(
+            (first.voter_id.0, first.voter_directory_id),
+            (1, Uuid::from_u128(9))
+        );
+        assert_eq!(
+            (first.endpoints[0].host.as_str(), first.endpoints[0].port),
+            ("broker-1", 9092)
+        );
+        assert_eq!(
+            (
+                first.k_raft_version_feature.max_supported_version,
+                voters.voters.len()
+            ),
+            (1, 2)
+        );
     }
 }

@@ -203,7 +203,10 @@ pub fn code_of(error: Option<ErrorCode>) -> i16 {
 impl ErrorCode {
     /// Has Kafka's name of the error as its code and its sentence.
     pub fn coded(self) -> Coded {
-        Coded { code: wire_name(self).into(), ..Coded::other(wire_name(self)) }
+        Coded {
+            code: wire_name(self).into(),
+            ..Coded::other(wire_name(self))
+        }
     }
 }
 

@@ -66,7 +66,11 @@ pub struct FetchSession<K, V> {
 
 impl<K: Ord + Clone, V: Clone + PartialEq> Default for FetchSession<K, V> {
     fn default() -> Self {
-        Self { state: State::New { closes: 0 }, sent: SortedMap::new(), staged: SortedMap::new() }
+        Self {
+            state: State::New { closes: 0 },
+            sent: SortedMap::new(),
+            staged: SortedMap::new(),
+        }
     }
 }
 
@@ -148,21 +152,38 @@ impl<K: Ord + Clone, V: Clone + PartialEq> FetchSession<K, V> {
             State::Open { id, epoch } => (id, epoch, false),
         };
         if full {
-            changed = self.sent.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
+            changed = self
+                .sent
+                .iter()
+                .map(|(key, value)| (key.clone(), value.clone()))
+                .collect();
             forgotten.clear();
         }
         self.state = match self.state {
             State::New { .. } => State::Opening,
-            State::Open { id, epoch } => State::Open { id, epoch: next_epoch(epoch) },
+            State::Open { id, epoch } => State::Open {
+                id,
+                epoch: next_epoch(epoch),
+            },
             state => state,
         };
-        SessionRequest { session_id, epoch, full, changed, forgotten, before }
+        SessionRequest {
+            session_id,
+            epoch,
+            full,
+            changed,
+            forgotten,
+            before,
+        }
     }
 
     /// Handles the session id of a response. 0 means that the broker has no slot for a session.
     pub fn answered(&mut self, session_id: i32) {
         self.state = match self.state {
-            State::Opening if session_id != 0 => State::Open { id: session_id, epoch: 1 },
+            State::Opening if session_id != 0 => State::Open {
+                id: session_id,
+                epoch: 1,
+            },
             State::Opening => State::Refused,
             // The session had no partition left, so the broker has closed it.
             State::Open { .. } if session_id == 0 => return self.reset(None),
@@ -199,9 +220,15 @@ mod tests {
         session.set(1, 10);
         session.set(2, 20);
         let request = session.request();
-        assert_eq!((request.session_id, request.epoch, request.full), (0, 0, true));
+        assert_eq!(
+            (request.session_id, request.epoch, request.full),
+            (0, 0, true)
+        );
         assert_eq!(request.changed, [(1, 10), (2, 20)]);
-        assert!(!session.may_request(), "the broker has not said the session's id");
+        assert!(
+            !session.may_request(),
+            "the broker has not said the session's id"
+        );
         session.answered(77);
         session
     }
@@ -217,13 +244,19 @@ mod tests {
         session.set(2, 20);
         session.set(3, 30);
         let request = session.request();
-        assert_eq!((request.epoch, request.changed), (2, vec![(1, 11), (3, 30)]));
+        assert_eq!(
+            (request.epoch, request.changed),
+            (2, vec![(1, 11), (3, 30)])
+        );
         assert_eq!(request.before, [(1, 10)]);
         session.remove(&1);
         session.remove(&3);
         session.set(3, 30);
         let request = session.request();
-        assert_eq!((request.epoch, request.changed, request.forgotten), (3, vec![], vec![1]));
+        assert_eq!(
+            (request.epoch, request.changed, request.forgotten),
+            (3, vec![], vec![1])
+        );
         assert_eq!(session.sent(&3), Some(&30));
         assert_eq!(session.sent(&1), None);
     }
@@ -235,7 +268,10 @@ mod tests {
         session.remove(&2);
         session.failed(None);
         let request = session.request();
-        assert_eq!((request.session_id, request.epoch, request.full), (77, 0, true));
+        assert_eq!(
+            (request.session_id, request.epoch, request.full),
+            (77, 0, true)
+        );
         assert_eq!(request.changed, [(1, 11)]);
         session.answered(78);
         session.failed(Some(ErrorCode::FetchSessionIdNotFound));
@@ -251,7 +287,10 @@ mod tests {
         session.answered(0);
         for _ in 0..2 {
             let request = session.request();
-            assert_eq!((request.session_id, request.epoch, request.full), (0, -1, true));
+            assert_eq!(
+                (request.session_id, request.epoch, request.full),
+                (0, -1, true)
+            );
             assert_eq!(request.changed, [(1, 10)]);
         }
     }
@@ -261,7 +300,10 @@ mod tests {
         let mut session = opened();
         session.set_all(SortedMap::from([(2, 21), (4, 40)]));
         let request = session.request();
-        assert_eq!((request.changed, request.forgotten), (vec![(2, 21), (4, 40)], vec![1]));
+        assert_eq!(
+            (request.changed, request.forgotten),
+            (vec![(2, 21), (4, 40)], vec![1])
+        );
         session.set_all(SortedMap::new());
         assert!(session.is_empty());
     }

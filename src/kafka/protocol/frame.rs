@@ -28,7 +28,10 @@ impl std::fmt::Display for FrameError {
         match self {
             FrameError::NegativeLength(length) => write!(f, "a frame of length {length}"),
             FrameError::TooLarge { length, max } => {
-                write!(f, "a frame of {length} bytes is larger than the limit of {max} bytes")
+                write!(
+                    f,
+                    "a frame of {length} bytes is larger than the limit of {max} bytes"
+                )
             }
         }
     }
@@ -46,7 +49,11 @@ pub struct FrameReader {
 impl FrameReader {
     /// A reader that refuses frames above `bytes_max`.
     pub fn new(bytes_max: usize) -> Self {
-        Self { bytes_max, pieces: VecDeque::new(), held: 0 }
+        Self {
+            bytes_max,
+            pieces: VecDeque::new(),
+            held: 0,
+        }
     }
 
     /// Adds bytes that have arrived.
@@ -65,7 +72,10 @@ impl FrameReader {
             return Some(Err(FrameError::NegativeLength(length)));
         };
         if length > self.bytes_max {
-            return Some(Err(FrameError::TooLarge { length, max: self.bytes_max }));
+            return Some(Err(FrameError::TooLarge {
+                length,
+                max: self.bytes_max,
+            }));
         }
         if self.held < 4 + length {
             return None;
@@ -140,7 +150,13 @@ mod tests {
     fn a_length_below_zero_or_above_the_limit_is_refused_before_its_body_arrives() {
         let mut reader = FrameReader::new(10);
         reader.push(Bytes::copy_from_slice(&11i32.to_be_bytes()));
-        assert_eq!(reader.next(), Some(Err(FrameError::TooLarge { length: 11, max: 10 })));
+        assert_eq!(
+            reader.next(),
+            Some(Err(FrameError::TooLarge {
+                length: 11,
+                max: 10
+            }))
+        );
         let mut reader = FrameReader::new(10);
         reader.push(Bytes::copy_from_slice(&(-1i32).to_be_bytes()));
         assert_eq!(reader.next(), Some(Err(FrameError::NegativeLength(-1))));

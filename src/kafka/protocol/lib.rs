@@ -32,8 +32,8 @@ mod wire;
 pub use aborted::Aborted;
 pub use api::{
     Api, ApiKey, ApiList, ApiMessage, BrokerRequest, Caller, ControllerRequest, GroupRequest, Part,
-    PartRequest, QuorumRequest, Refuse, ReplicaRequest, Request, Response, Serve, ShareRequest, added,
-    advertised_versions, caller_of, newest_version, supported_versions,
+    PartRequest, QuorumRequest, Refuse, ReplicaRequest, Request, Response, Serve, ShareRequest,
+    added, advertised_versions, caller_of, newest_version, supported_versions,
 };
 pub use codec::Message;
 pub use error::ErrorCode;

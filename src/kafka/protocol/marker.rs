@@ -52,7 +52,8 @@ impl TxnMarker {
         if !header.is_control() || !header.is_transactional() {
             return None;
         }
-        let (Some([_, _, outcome @ ..]), Some([_, _, epoch @ ..])) = first_record(header, batch)? else {
+        let (Some([_, _, outcome @ ..]), Some([_, _, epoch @ ..])) = first_record(header, batch)?
+        else {
             return None;
         };
         let commit = match i16::from_be_bytes(outcome.try_into().ok()?) {
@@ -61,7 +62,10 @@ impl TxnMarker {
             _ => return None,
         };
         // Later versions may have more fields.
-        Some(TxnMarker { commit, coordinator_epoch: i32::from_be_bytes(*epoch.first_chunk()?) })
+        Some(TxnMarker {
+            commit,
+            coordinator_epoch: i32::from_be_bytes(*epoch.first_chunk()?),
+        })
     }
 }
 
@@ -76,15 +80,30 @@ mod tests {
     #[test]
     fn a_marker_is_read_as_it_was_written_and_has_kafkas_schema() {
         for commit in [false, true] {
-            let marker = TxnMarker { commit, coordinator_epoch: 7 };
+            let marker = TxnMarker {
+                commit,
+                coordinator_epoch: 7,
+            };
             let batch = marker.batch(1000, ProducerId(5), ProducerEpoch(2));
             let header = validate_stored(&batch).unwrap();
-            assert_eq!((header.producer_id, header.base_sequence), (Some(ProducerId(5)), -1));
+            assert_eq!(
+                (header.producer_id, header.base_sequence),
+                (Some(ProducerId(5)), -1)
+            );
             assert_eq!(TxnMarker::read(&header, &batch), Some(marker));
             let record = decode_records(&batch).unwrap().remove(0);
-            assert_eq!(record.key.as_deref(), Some(&[0, 0, 0, u8::from(commit)][..]));
+            assert_eq!(
+                record.key.as_deref(),
+                Some(&[0, 0, 0, u8::from(commit)][..])
+            );
             let mut value = EndTxnMarker::default();
-            Codec::read(record.value.unwrap().slice(2..), &mut value, 0, EndTxnMarker::FLEXIBLE).unwrap();
+            Codec::read(
+                record.value.unwrap().slice(2..),
+                &mut value,
+                0,
+                EndTxnMarker::FLEXIBLE,
+            )
+            .unwrap();
             assert_eq!(value.coordinator_epoch, 7);
         }
     }

@@ -8,7 +8,8 @@ use bytes::Bytes;
 use tabmq_base::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use super::batch::{
-    BATCH_HEADER_BYTES, BatchError, BatchHeader, renew_crc, set_compression, validate_batch, validate_stored,
+    BATCH_HEADER_BYTES, BatchError, BatchHeader, renew_crc, set_compression, validate_batch,
+    validate_stored,
 };
 use super::compression::{TOO_LARGE, compress, decompress, fits};
 
@@ -45,8 +46,9 @@ pub fn decode_records(batch: &Bytes) -> Result<Vec<Record>, BatchError> {
     let owned = |bytes: &[u8]| body.slice_ref(bytes);
     for _ in 0..header.record_count {
         let mut headers = Vec::new();
-        let record =
-            reader.record(&header, |name, value| headers.push((name.to_owned(), value.map(owned))))?;
+        let record = reader.record(&header, |name, value| {
+            headers.push((name.to_owned(), value.map(owned)))
+        })?;
         records.push(Record {
             offset: record.offset,
             timestamp: record.timestamp,
@@ -84,7 +86,11 @@ pub fn inspect_batch(batch: &Bytes) -> Result<InspectedBatch, BatchError> {
         field_ends.push(look.field_ends(body.len())?);
     }
     reader.finish()?;
-    Ok(InspectedBatch { header, body, field_ends })
+    Ok(InspectedBatch {
+        header,
+        body,
+        field_ends,
+    })
 }
 
 /// A batch that has passed `check_records`.
@@ -113,7 +119,9 @@ impl CheckedRecords {
 pub fn check_records(batch: &Bytes) -> Result<CheckedRecords, BatchError> {
     let header = validate_batch(batch)?;
     if header.producer_id.is_some() && header.base_sequence < 0 {
-        return Err(BatchError::Inconsistent("a producer id without a sequence number"));
+        return Err(BatchError::Inconsistent(
+            "a producer id without a sequence number",
+        ));
     }
     let body = open(batch, &header)?;
     let mut reader = Reader::new(&body);
@@ -123,7 +131,9 @@ pub fn check_records(batch: &Bytes) -> Result<CheckedRecords, BatchError> {
     for _ in 0..header.record_count {
         let record = reader.record(&header, |_, _| ())?;
         if next.is_some_and(|next| next != record.offset) {
-            return Err(BatchError::Records("the offsets of the records are not consecutive"));
+            return Err(BatchError::Records(
+                "the offsets of the records are not consecutive",
+            ));
         }
         next = Some(record.offset.plus(1));
         all_keyed &= record.key.is_some();
@@ -133,7 +143,13 @@ pub fn check_records(batch: &Bytes) -> Result<CheckedRecords, BatchError> {
         }
     }
     reader.finish()?;
-    Ok(CheckedRecords { batch: batch.clone(), header, all_keyed, min_timestamp, max_timestamp })
+    Ok(CheckedRecords {
+        batch: batch.clone(),
+        header,
+        all_keyed,
+        min_timestamp,
+        max_timestamp,
+    })
 }
 
 /// Compresses a batch with another codec. Fails if its records are too large to be decompressed again.
@@ -155,7 +171,9 @@ type KeyAndValue<'a> = (Option<&'a [u8]>, Option<&'a [u8]>);
 
 /// Key and value of the first record of an uncompressed batch. Does not verify the checksum.
 pub(super) fn first_record<'a>(header: &BatchHeader, batch: &'a [u8]) -> Option<KeyAndValue<'a>> {
-    let body = batch.get(BATCH_HEADER_BYTES..).filter(|_| header.compression() == Some(Compression::None))?;
+    let body = batch
+        .get(BATCH_HEADER_BYTES..)
+        .filter(|_| header.compression() == Some(Compression::None))?;
     let record = Reader::new(body).record(header, |_, _| ()).ok()?;
     Some((record.key, record.value))
 }
@@ -169,7 +187,9 @@ fn open(batch: &Bytes, header: &BatchHeader) -> Result<Bytes, BatchError> {
         None => return Err(BatchError::Inconsistent("the compression codec is unknown")),
     };
     if header.record_count.max(0) as usize > body.len() / RECORD_BYTES_MIN {
-        return Err(BatchError::Inconsistent("the batch claims more records than its bytes can hold"));
+        return Err(BatchError::Inconsistent(
+            "the batch claims more records than its bytes can hold",
+        ));
     }
     Ok(body)
 }
@@ -191,7 +211,10 @@ struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     fn new(bytes: &'a [u8]) -> Self {
-        Self { bytes, parts_left: PARTS_MAX }
+        Self {
+            bytes,
+            parts_left: PARTS_MAX,
+        }
     }
 
     fn record(
@@ -216,19 +239,30 @@ impl<'a> Reader<'a> {
         let count = self.varint()?;
         for _ in 0..count {
             self.count_part()?;
-            let name = self.nullable()?.ok_or(BatchError::Records("a header without a name"))?;
+            let name = self
+                .nullable()?
+                .ok_or(BatchError::Records("a header without a name"))?;
             let name = std::str::from_utf8(name);
             let name = name.map_err(|_| BatchError::Records("a header's name is not UTF-8"))?;
             each_header(name, self.nullable()?);
         }
         if count < 0 || rest - self.bytes.len() != length as usize {
-            return Err(BatchError::Records("a record's length does not fit its fields"));
+            return Err(BatchError::Records(
+                "a record's length does not fit its fields",
+            ));
         }
         if !(0..=batch.last_offset_delta).contains(&offset_delta) {
-            return Err(BatchError::Records("a record's offset is outside its batch"));
+            return Err(BatchError::Records(
+                "a record's offset is outside its batch",
+            ));
         }
         let offset = Offset(batch.base_offset.0.saturating_add(offset_delta.into()));
-        Ok(RecordRef { offset, timestamp, key, value })
+        Ok(RecordRef {
+            offset,
+            timestamp,
+            key,
+            value,
+        })
     }
 
     /// The ends of the fields of a record that was already checked. `whole` is the size of the batch's records.
@@ -262,13 +296,18 @@ impl<'a> Reader<'a> {
 
     /// Call this after the last record. Fails if there are bytes left.
     fn finish(&self) -> Result<(), BatchError> {
-        if self.bytes.is_empty() { Ok(()) } else { Err(BatchError::Records("bytes follow the last record")) }
+        if self.bytes.is_empty() {
+            Ok(())
+        } else {
+            Err(BatchError::Records("bytes follow the last record"))
+        }
     }
 
     fn count_part(&mut self) -> Result<(), BatchError> {
         let left = self.parts_left.checked_sub(1);
-        self.parts_left =
-            left.ok_or(BatchError::Records("the batch has more than 2500000 records and headers"))?;
+        self.parts_left = left.ok_or(BatchError::Records(
+            "the batch has more than 2500000 records and headers",
+        ))?;
         Ok(())
     }
 
@@ -276,15 +315,18 @@ impl<'a> Reader<'a> {
         match self.varint()? {
             -1 => Ok(None),
             length => {
-                let length = usize::try_from(length).map_err(|_| BatchError::Records("a negative length"))?;
+                let length = usize::try_from(length)
+                    .map_err(|_| BatchError::Records("a negative length"))?;
                 self.take(length).map(Some)
             }
         }
     }
 
     fn take(&mut self, length: usize) -> Result<&'a [u8], BatchError> {
-        let (taken, rest) =
-            self.bytes.split_at_checked(length).ok_or(BatchError::Records("a record is cut short"))?;
+        let (taken, rest) = self
+            .bytes
+            .split_at_checked(length)
+            .ok_or(BatchError::Records("a record is cut short"))?;
         self.bytes = rest;
         Ok(taken)
     }
@@ -346,7 +388,13 @@ pub struct BatchBuilder {
 impl BatchBuilder {
     /// An empty batch.
     pub fn new(options: BatchOptions) -> Self {
-        Self { options, records: Vec::new(), count: 0, base_timestamp: 0, max_timestamp: -1 }
+        Self {
+            options,
+            records: Vec::new(),
+            count: 0,
+            base_timestamp: 0,
+            max_timestamp: -1,
+        }
     }
 
     /// Adds a record; `timestamp` in ms since the Unix epoch.
@@ -403,12 +451,20 @@ impl BatchBuilder {
     fn with_header(&self, codec: Compression, body: &[u8]) -> Bytes {
         let options = &self.options;
         let flags = (i16::from(options.transactional) << 4) | (i16::from(options.control) << 5);
-        let (id, epoch, sequence) =
-            options.producer.map_or((-1, -1, -1), |(id, epoch, sequence)| (id.0, epoch.0, sequence));
+        let (id, epoch, sequence) = options
+            .producer
+            .map_or((-1, -1, -1), |(id, epoch, sequence)| {
+                (id.0, epoch.0, sequence)
+            });
         let mut batch = Vec::with_capacity(BATCH_HEADER_BYTES + body.len());
         batch.extend_from_slice(&0i64.to_be_bytes());
         batch.extend_from_slice(&((BATCH_HEADER_BYTES - 12 + body.len()) as i32).to_be_bytes());
-        batch.extend_from_slice(&options.leader_epoch.map_or(-1, |epoch| epoch.0).to_be_bytes());
+        batch.extend_from_slice(
+            &options
+                .leader_epoch
+                .map_or(-1, |epoch| epoch.0)
+                .to_be_bytes(),
+        );
         batch.push(2);
         batch.extend_from_slice(&[0; 4]);
         batch.extend_from_slice(&(codec.bits() | flags).to_be_bytes());
@@ -512,15 +568,26 @@ mod tests {
         for codec in Compression::ALL {
             let inspected = inspect_batch(&batch(codec)).unwrap();
             assert_eq!(inspected.body, plain.body);
-            let [first, second] = &inspected.field_ends[..] else { panic!("two records") };
+            let [first, second] = &inspected.field_ends[..] else {
+                panic!("two records")
+            };
             assert_eq!(first.len(), 9 + 4);
             assert_eq!(second.len(), 9);
             let field = |ends: &[usize], at: usize| inspected.body.slice(ends[at - 1]..ends[at]);
-            assert_eq!((&field(first, 5)[..], &field(first, 7)[..]), (&b"k"[..], &b"v"[..]));
-            assert_eq!((&field(first, 10)[..], &field(first, 12)[..]), (&b"h"[..], &b""[..]));
+            assert_eq!(
+                (&field(first, 5)[..], &field(first, 7)[..]),
+                (&b"k"[..], &b"v"[..])
+            );
+            assert_eq!(
+                (&field(first, 10)[..], &field(first, 12)[..]),
+                (&b"h"[..], &b""[..])
+            );
             assert_eq!(&field(first, 4)[..], [2], "the key's length, 1, in zigzag");
             assert_eq!(&field(first, 11)[..], [1], "no header value: -1 in zigzag");
-            assert_eq!((&field(second, 5)[..], &field(second, 4)[..]), (&b""[..], &[1][..]));
+            assert_eq!(
+                (&field(second, 5)[..], &field(second, 4)[..]),
+                (&b""[..], &[1][..])
+            );
             assert_eq!(second.last(), Some(&inspected.body.len()));
         }
     }
@@ -531,8 +598,15 @@ mod tests {
         for from in Compression::ALL {
             for to in Compression::ALL {
                 let recompressed = recompress(&batch(from), to).unwrap();
-                assert_eq!(validate_batch(&recompressed).unwrap().compression(), Some(to));
-                assert_eq!(recompress(&recompressed, Compression::None).unwrap(), plain, "{from} to {to}");
+                assert_eq!(
+                    validate_batch(&recompressed).unwrap().compression(),
+                    Some(to)
+                );
+                assert_eq!(
+                    recompress(&recompressed, Compression::None).unwrap(),
+                    plain,
+                    "{from} to {to}"
+                );
             }
         }
     }
@@ -544,7 +618,10 @@ mod tests {
             for bit in 0..8 {
                 let mut bad = good.to_vec();
                 bad[at] ^= 1 << bit;
-                assert!(decode_records(&Bytes::from(bad)).is_err(), "byte {at} bit {bit}");
+                assert!(
+                    decode_records(&Bytes::from(bad)).is_err(),
+                    "byte {at} bit {bit}"
+                );
             }
         }
     }

@@ -16,7 +16,9 @@ use super::messages::api_versions_response::ApiVersion;
 use super::messages::create_partitions_response::CreatePartitionsTopicResult;
 use super::messages::create_topics_response::CreatableTopicResult;
 use super::messages::delete_groups_response::DeletableGroupResult;
-use super::messages::delete_records_response::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
+use super::messages::delete_records_response::{
+    DeleteRecordsPartitionResult, DeleteRecordsTopicResult,
+};
 use super::messages::delete_topics_response::DeletableTopicResult;
 use super::messages::describe_configs_response::DescribeConfigsResult;
 use super::messages::describe_groups_response::DescribedGroup;
@@ -27,13 +29,19 @@ use super::messages::elect_leaders_response::{PartitionResult, ReplicaElectionRe
 use super::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use super::messages::find_coordinator_response::Coordinator;
 use super::messages::incremental_alter_configs_response::AlterConfigsResourceResponse as Incremented;
-use super::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
+use super::messages::list_offsets_response::{
+    ListOffsetsPartitionResponse, ListOffsetsTopicResponse,
+};
 use super::messages::metadata_response::MetadataResponseTopic;
-use super::messages::offset_commit_response::{OffsetCommitResponsePartition, OffsetCommitResponseTopic};
+use super::messages::offset_commit_response::{
+    OffsetCommitResponsePartition, OffsetCommitResponseTopic,
+};
 use super::messages::offset_fetch_response::{
     OffsetFetchResponseGroup, OffsetFetchResponsePartition, OffsetFetchResponseTopic,
 };
-use super::messages::offset_for_leader_epoch_response::{EpochEndOffset, OffsetForLeaderTopicResult};
+use super::messages::offset_for_leader_epoch_response::{
+    EpochEndOffset, OffsetForLeaderTopicResult,
+};
 use super::messages::produce_response::{PartitionProduceResponse, TopicProduceResponse};
 use super::messages::txn_offset_commit_response::{
     TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
@@ -68,11 +76,24 @@ impl Refuse for ApiVersionsRequest {
     /// The response to an unknown version contains only the API ApiVersions, so that the client can choose a supported
     /// version (KIP-511).
     fn refuse(&self, _: i16, error: ErrorCode, _: &str) -> ApiVersionsResponse {
-        let named = Api::of(Self::KEY).filter(|_| error == ErrorCode::UnsupportedVersion).into_iter();
-        let named = named.map(|Api { key, versions: (min, max), .. }| {
-            ApiVersion::default().with_api_key(key).with_min_version(min).with_max_version(max)
-        });
-        ApiVersionsResponse::default().with_error_code(error.code()).with_api_keys(named.collect())
+        let named = Api::of(Self::KEY)
+            .filter(|_| error == ErrorCode::UnsupportedVersion)
+            .into_iter();
+        let named = named.map(
+            |Api {
+                 key,
+                 versions: (min, max),
+                 ..
+             }| {
+                ApiVersion::default()
+                    .with_api_key(key)
+                    .with_min_version(min)
+                    .with_max_version(max)
+            },
+        );
+        ApiVersionsResponse::default()
+            .with_error_code(error.code())
+            .with_api_keys(named.collect())
     }
 }
 
@@ -80,11 +101,21 @@ impl Refuse for AlterUserScramCredentialsRequest {
     type Answer = AlterUserScramCredentialsResponse;
 
     fn refuse(&self, _: i16, error: ErrorCode, message: &str) -> Self::Answer {
-        let (error_code, error_message, mut seen) = (error.code(), Some(text(message)), SortedSet::new());
-        let refused = AlterUserScramCredentialsResult { error_code, error_message, ..Default::default() };
-        let names = self.deletions.iter().map(|it| &it.name).chain(self.upsertions.iter().map(|it| &it.name));
+        let (error_code, error_message, mut seen) =
+            (error.code(), Some(text(message)), SortedSet::new());
+        let refused = AlterUserScramCredentialsResult {
+            error_code,
+            error_message,
+            ..Default::default()
+        };
+        let names = self
+            .deletions
+            .iter()
+            .map(|it| &it.name)
+            .chain(self.upsertions.iter().map(|it| &it.name));
         let names = names.filter(|name| seen.insert(name.as_str())).cloned();
-        Self::Answer::default().with_results(names.map(|name| refused.clone().with_user(name)).collect())
+        Self::Answer::default()
+            .with_results(names.map(|name| refused.clone().with_user(name)).collect())
     }
 }
 
@@ -180,7 +211,9 @@ impl Refuse for DescribeTransactionsRequest {
 
     fn refuse(&self, _: i16, error: ErrorCode, _: &str) -> DescribeTransactionsResponse {
         let states = self.transactional_ids.iter().map(|id| {
-            TransactionState::default().with_transactional_id(id.clone()).with_error_code(error.code())
+            TransactionState::default()
+                .with_transactional_id(id.clone())
+                .with_error_code(error.code())
         });
         DescribeTransactionsResponse::default().with_transaction_states(states.collect())
     }
@@ -190,18 +223,24 @@ impl Refuse for FetchRequest {
     type Answer = FetchResponse;
 
     fn refuse(&self, version: i16, error: ErrorCode, _: &str) -> FetchResponse {
-        let topics = self.topics.iter().filter(|_| version < FETCH_BY_ID).map(|topic| {
-            let partitions = topic.partitions.iter().map(|partition| {
-                PartitionData::default()
-                    .with_partition_index(partition.partition)
-                    .with_error_code(error.code())
-                    .with_high_watermark(-1)
+        let topics = self
+            .topics
+            .iter()
+            .filter(|_| version < FETCH_BY_ID)
+            .map(|topic| {
+                let partitions = topic.partitions.iter().map(|partition| {
+                    PartitionData::default()
+                        .with_partition_index(partition.partition)
+                        .with_error_code(error.code())
+                        .with_high_watermark(-1)
+                });
+                FetchableTopicResponse::default()
+                    .with_topic(topic.topic.clone())
+                    .with_partitions(partitions.collect())
             });
-            FetchableTopicResponse::default()
-                .with_topic(topic.topic.clone())
-                .with_partitions(partitions.collect())
-        });
-        FetchResponse::default().with_error_code(error.code()).with_responses(topics.collect())
+        FetchResponse::default()
+            .with_error_code(error.code())
+            .with_responses(topics.collect())
     }
 }
 
@@ -315,7 +354,9 @@ impl Refuse for OffsetForLeaderEpochRequest {
     fn refuse(&self, _: i16, error: ErrorCode, _: &str) -> OffsetForLeaderEpochResponse {
         let topics = self.topics.iter().map(|topic| {
             let partitions = topic.partitions.iter().map(|partition| {
-                EpochEndOffset::default().with_partition(partition.partition).with_error_code(error.code())
+                EpochEndOffset::default()
+                    .with_partition(partition.partition)
+                    .with_error_code(error.code())
             });
             OffsetForLeaderTopicResult::default()
                 .with_topic(topic.topic.clone())
@@ -506,7 +547,9 @@ impl Refuse for DescribeGroupsRequest {
 
     fn refuse(&self, _: i16, error: ErrorCode, _: &str) -> DescribeGroupsResponse {
         let groups = self.groups.iter().map(|group| {
-            DescribedGroup::default().with_group_id(group.clone()).with_error_code(error.code())
+            DescribedGroup::default()
+                .with_group_id(group.clone())
+                .with_error_code(error.code())
         });
         DescribeGroupsResponse::default().with_groups(groups.collect())
     }
@@ -517,7 +560,9 @@ impl Refuse for DeleteGroupsRequest {
 
     fn refuse(&self, _: i16, error: ErrorCode, _: &str) -> DeleteGroupsResponse {
         let results = self.groups_names.iter().map(|group| {
-            DeletableGroupResult::default().with_group_id(group.clone()).with_error_code(error.code())
+            DeletableGroupResult::default()
+                .with_group_id(group.clone())
+                .with_error_code(error.code())
         });
         DeleteGroupsResponse::default().with_results(results.collect())
     }
@@ -541,8 +586,14 @@ impl Refuse for DeleteTopicsRequest {
     type Answer = DeleteTopicsResponse;
 
     fn refuse(&self, _: i16, error: ErrorCode, message: &str) -> DeleteTopicsResponse {
-        let by_name = self.topic_names.iter().map(|name| (Some(name.clone()), Default::default()));
-        let by_state = self.topics.iter().map(|topic| (topic.name.clone(), topic.topic_id));
+        let by_name = self
+            .topic_names
+            .iter()
+            .map(|name| (Some(name.clone()), Default::default()));
+        let by_state = self
+            .topics
+            .iter()
+            .map(|topic| (topic.name.clone(), topic.topic_id));
         let topics = by_name.chain(by_state).map(|(name, id)| {
             DeletableTopicResult::default()
                 .with_name(name)

@@ -23,7 +23,12 @@ impl Record for ValueWithHost {
 
     fn tagged(&mut self, codec: &mut Codec) {
         self.value.tagged(codec);
-        codec.tagged_field(HOST_TAG, Self::FLEXIBLE, self.host.is_empty(), &mut self.host);
+        codec.tagged_field(
+            HOST_TAG,
+            Self::FLEXIBLE,
+            self.host.is_empty(),
+            &mut self.host,
+        );
     }
 }
 

@@ -77,7 +77,10 @@ type DecodeResponse = fn(ApiKey, i16, Bytes) -> Result<(i32, Response), DecodeEr
 
 impl Wire {
     /// For all APIs.
-    pub const ALL: Self = Self { encode_request, decode_response };
+    pub const ALL: Self = Self {
+        encode_request,
+        decode_response,
+    };
 
     /// For the listed APIs. Others fail with [`DecodeError::UnknownApi`].
     pub const fn only<L: ApiList>() -> Self {
@@ -90,7 +93,10 @@ impl Wire {
             decode_response: |key, version, frame| {
                 let mut response = Response::listed_blank::<L>(key).ok_or(unknown(key as i16))?;
                 let message = response.listed_message::<L>().ok_or(unknown(key as i16))?;
-                Ok((read_response(key as i16, version, frame, message)?, response))
+                Ok((
+                    read_response(key as i16, version, frame, message)?,
+                    response,
+                ))
             },
         }
     }
@@ -107,20 +113,38 @@ impl std::fmt::Debug for Wire {
 pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
     let (header, body) = read_request_header(frame)?;
     let (version, correlation_id) = (header.request_api_version, header.correlation_id);
-    let key = ApiKey::try_from(header.request_api_key).map_err(|()| unknown(header.request_api_key))?;
+    let key =
+        ApiKey::try_from(header.request_api_key).map_err(|()| unknown(header.request_api_key))?;
     let (min, max) = supported_versions(key);
     if version < min || version > max {
-        return Err(DecodeError::UnsupportedVersion { key, version, correlation_id });
+        return Err(DecodeError::UnsupportedVersion {
+            key,
+            version,
+            correlation_id,
+        });
     }
     let mut request = Request::blank(key);
     read_request_body(version, body, request.message())?;
-    Ok(RequestFrame { key, version, correlation_id, client_id: header.client_id, body: request })
+    Ok(RequestFrame {
+        key,
+        version,
+        correlation_id,
+        client_id: header.client_id,
+        body: request,
+    })
 }
 
 /// Reads a response frame (without its length prefix) to a request of `key` and `version`.
-pub fn decode_response(key: ApiKey, version: i16, frame: Bytes) -> Result<(i32, Response), DecodeError> {
+pub fn decode_response(
+    key: ApiKey,
+    version: i16,
+    frame: Bytes,
+) -> Result<(i32, Response), DecodeError> {
     let mut response = Response::blank(key);
-    Ok((read_response(key as i16, version, frame, response.message())?, response))
+    Ok((
+        read_response(key as i16, version, frame, response.message())?,
+        response,
+    ))
 }
 
 /// Reads the brokers from the start of a Metadata response (without its length prefix). The topics, which follow them
@@ -129,7 +153,8 @@ pub fn decode_metadata_brokers(
     version: i16,
     start: Bytes,
 ) -> Result<Vec<MetadataResponseBroker>, DecodeError> {
-    let rest = Codec::read(start, &mut ResponseHeader::default(), 0, i16::MAX).map_err(malformed)?;
+    let rest =
+        Codec::read(start, &mut ResponseHeader::default(), 0, i16::MAX).map_err(malformed)?;
     let body = after_tags(rest, version >= MetadataResponse::FLEXIBLE)?;
     let mut response = MetadataResponse::default();
     let read = Codec::read_start(body, version, MetadataResponse::FLEXIBLE, |codec| {
@@ -147,11 +172,21 @@ pub fn encode_request(
     client_id: Option<&str>,
     mut body: Request,
 ) -> Result<Bytes, DecodeError> {
-    write_request(body.key() as i16, version, correlation_id, client_id, body.message())
+    write_request(
+        body.key() as i16,
+        version,
+        correlation_id,
+        client_id,
+        body.message(),
+    )
 }
 
 /// Writes a response like `encode_request`.
-pub fn encode_response(version: i16, correlation_id: i32, mut body: Response) -> Result<Bytes, DecodeError> {
+pub fn encode_response(
+    version: i16,
+    correlation_id: i32,
+    mut body: Response,
+) -> Result<Bytes, DecodeError> {
     write_response(body.key() as i16, version, correlation_id, body.message())
 }
 
@@ -168,15 +203,24 @@ pub fn encode_numbered<M: Message>(number: i16, mut message: M) -> Bytes {
 
 /// Reads what `encode_numbered` writes. `None` if it is malformed, or if the number is above `newest`.
 pub fn decode_numbered<M: Message>(mut bytes: Bytes, newest: i16) -> Option<M> {
-    let number = bytes.try_get_i16().ok().filter(|number| (0..=newest).contains(number))?;
+    let number = bytes
+        .try_get_i16()
+        .ok()
+        .filter(|number| (0..=newest).contains(number))?;
     let mut message = M::default();
-    Codec::read(bytes, &mut message, number, M::FLEXIBLE).ok().map(|_| message)
+    Codec::read(bytes, &mut message, number, M::FLEXIBLE)
+        .ok()
+        .map(|_| message)
 }
 
 /// The first version whose response header has tagged fields. That of ApiVersions never has, because the client does not
 /// know yet which versions the broker supports (KIP-511).
 fn response_header_since(key: i16, flexible_since: i16) -> i16 {
-    if key == ApiKey::ApiVersions as i16 { i16::MAX } else { flexible_since }
+    if key == ApiKey::ApiVersions as i16 {
+        i16::MAX
+    } else {
+        flexible_since
+    }
 }
 
 pub(super) fn unknown(key: i16) -> DecodeError {
@@ -189,7 +233,11 @@ pub(super) fn malformed(reason: &'static str) -> DecodeError {
 
 /// Skips the header's tagged fields, if it has any.
 fn after_tags(bytes: Bytes, has_tags: bool) -> Result<Bytes, DecodeError> {
-    if has_tags { Codec::read(bytes, &mut NoFields, 0, 0).map_err(malformed) } else { Ok(bytes) }
+    if has_tags {
+        Codec::read(bytes, &mut NoFields, 0, 0).map_err(malformed)
+    } else {
+        Ok(bytes)
+    }
 }
 
 /// Also returns the rest of the frame.
@@ -205,7 +253,9 @@ pub(super) fn read_request_body(
     (message, flexible_since): Body<'_>,
 ) -> Result<(), DecodeError> {
     let body = after_tags(rest, version >= flexible_since)?;
-    Codec::read_request(body, message, version, flexible_since).map(drop).map_err(malformed)
+    Codec::read_request(body, message, version, flexible_since)
+        .map(drop)
+        .map_err(malformed)
 }
 
 /// Returns the correlation id.
@@ -234,7 +284,13 @@ pub(super) fn write_request(
         .with_request_api_version(version)
         .with_correlation_id(correlation_id)
         .with_client_id(client_id.map(|id| StrBytes::from_string(id.to_owned())));
-    write_frame(&mut header, message, version, flexible_since, flexible_since)
+    write_frame(
+        &mut header,
+        message,
+        version,
+        flexible_since,
+        flexible_since,
+    )
 }
 
 pub(super) fn write_response(
@@ -244,7 +300,13 @@ pub(super) fn write_response(
     (message, flexible_since): Body<'_>,
 ) -> Result<Bytes, DecodeError> {
     let mut header = ResponseHeader::default().with_correlation_id(correlation_id);
-    write_frame(&mut header, message, version, flexible_since, response_header_since(key, flexible_since))
+    write_frame(
+        &mut header,
+        message,
+        version,
+        flexible_since,
+        response_header_since(key, flexible_since),
+    )
 }
 
 fn write_frame(
@@ -256,10 +318,11 @@ fn write_frame(
 ) -> Result<Bytes, DecodeError> {
     let mut bytes = BytesMut::with_capacity(256);
     bytes.extend_from_slice(&[0; 4]);
-    let written = Codec::write(bytes, header, 0, i16::MAX).and_then(|bytes| match version >= header_since {
-        true => Codec::write(bytes, &mut NoFields, 0, 0),
-        false => Ok(bytes),
-    });
+    let written =
+        Codec::write(bytes, header, 0, i16::MAX).and_then(|bytes| match version >= header_since {
+            true => Codec::write(bytes, &mut NoFields, 0, 0),
+            false => Ok(bytes),
+        });
     let written = written.and_then(|bytes| Codec::write(bytes, body, version, flexible_since));
     let mut frame = written.map_err(malformed)?;
     let length = (frame.len() - 4) as u32;
@@ -291,9 +354,12 @@ mod tests {
         for key in (0..=i16::MAX).filter_map(|key| ApiKey::try_from(key).ok()) {
             let (first, last) = supported_versions(key);
             for version in first..=last {
-                let frame = encode_response(version, 7, Response::blank(key)).unwrap().slice(4..);
+                let frame = encode_response(version, 7, Response::blank(key))
+                    .unwrap()
+                    .slice(4..);
                 let results = |wire: Wire| {
-                    let request = (wire.encode_request)(version, 7, Some("client"), Request::blank(key));
+                    let request =
+                        (wire.encode_request)(version, 7, Some("client"), Request::blank(key));
                     (request, (wire.decode_response)(key, version, frame.clone()))
                 };
                 let all = results(Wire::ALL);
@@ -301,7 +367,11 @@ mod tests {
                 let refused = (Err(unknown(key as i16)), Err(unknown(key as i16)));
                 assert_eq!(
                     results(Wire::only::<Two>()),
-                    if Two::KEYS.contains(&key) { all } else { refused }
+                    if Two::KEYS.contains(&key) {
+                        all
+                    } else {
+                        refused
+                    }
                 );
             }
         }

@@ -23,8 +23,10 @@ impl Candidacy {
     /// Begins a round of votes.
     pub(super) fn new(node: &mut Node, now: Instant, leader: Option<BrokerId>) -> Candidacy {
         // A node that is not a voter has no vote of its own, unless it replaces its lost storage.
-        let granted =
-            (node.is_voter() || node.restart.replaces_itself).then_some(node.id).into_iter().collect();
+        let granted = (node.is_voter() || node.restart.replaces_itself)
+            .then_some(node.id)
+            .into_iter()
+            .collect();
         Candidacy {
             leader,
             granted,
@@ -42,7 +44,12 @@ impl Candidacy {
 
     /// The voters that must be asked again now.
     pub(super) fn due_again(&mut self, now: Instant) -> Vec<BrokerId> {
-        let due = self.ask_again.iter().filter(|(_, at)| **at <= now).map(|(id, _)| *id).collect();
+        let due = self
+            .ask_again
+            .iter()
+            .filter(|(_, at)| **at <= now)
+            .map(|(id, _)| *id)
+            .collect();
         self.ask_again.retain(|_, at| *at > now);
         due
     }

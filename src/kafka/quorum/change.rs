@@ -5,7 +5,8 @@ use tabmq_base::types::Offset;
 use tabmq_effects::{ReplyToken, Turn};
 use tabmq_protocol::error::code_of;
 use tabmq_protocol::messages::{
-    AddRaftVoterResponse, RemoveRaftVoterResponse, UpdateRaftVoterResponse, update_raft_voter_response,
+    AddRaftVoterResponse, RemoveRaftVoterResponse, UpdateRaftVoterResponse,
+    update_raft_voter_response,
 };
 use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
@@ -32,7 +33,8 @@ pub(super) struct Change {
 impl Change {
     /// Answers the request with an error. The record stays in the log and may still be committed.
     pub(super) fn fail(self, node: &Node, turn: &mut Turn<'_>, error: ErrorCode) {
-        turn.fx.reply(self.token, response(node, self.kind, Some(error)));
+        turn.fx
+            .reply(self.token, response(node, self.kind, Some(error)));
     }
 
     /// Answers the request: the change is committed, or its record is appended and the request waits for no more.
@@ -46,15 +48,22 @@ pub(super) fn response(node: &Node, kind: Kind, error: Option<ErrorCode>) -> Res
     let code = code_of(error);
     let message = error.map(|error| StrBytes::from_string(error.to_string()));
     match kind {
-        Kind::Add => AddRaftVoterResponse::default().with_error_code(code).with_error_message(message).into(),
-        Kind::Remove => {
-            RemoveRaftVoterResponse::default().with_error_code(code).with_error_message(message).into()
-        }
+        Kind::Add => AddRaftVoterResponse::default()
+            .with_error_code(code)
+            .with_error_message(message)
+            .into(),
+        Kind::Remove => RemoveRaftVoterResponse::default()
+            .with_error_code(code)
+            .with_error_message(message)
+            .into(),
         Kind::Update => {
             let leader = update_raft_voter_response::CurrentLeader::default()
                 .with_leader_id(node.leader_id())
                 .with_leader_epoch(node.state.epoch.0);
-            UpdateRaftVoterResponse::default().with_error_code(code).with_current_leader(leader).into()
+            UpdateRaftVoterResponse::default()
+                .with_error_code(code)
+                .with_current_leader(leader)
+                .into()
         }
     }
 }

@@ -11,7 +11,9 @@ use tabmq_base::time::{Dated, Duration, Instant};
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, Uuid};
 use tabmq_effects::{Call, Turn};
 use tabmq_protocol::control::{ControlRecord, Voter, control_batch};
-use tabmq_protocol::messages::{AddRaftVoterRequest, RemoveRaftVoterRequest, UpdateRaftVoterRequest};
+use tabmq_protocol::messages::{
+    AddRaftVoterRequest, RemoveRaftVoterRequest, UpdateRaftVoterRequest,
+};
 use tabmq_protocol::{ErrorCode, Serve};
 
 use super::change::{Change, Kind, response};
@@ -40,7 +42,10 @@ impl Role {
         if node.is_other_cluster(body.cluster_id.as_ref()) {
             return Err(ErrorCode::InconsistentClusterId);
         }
-        let listener = body.listeners.first().filter(|_| !directory.is_nil() && id.0 >= 0);
+        let listener = body
+            .listeners
+            .first()
+            .filter(|_| !directory.is_nil() && id.0 >= 0);
         let listener = listener.ok_or(ErrorCode::InvalidRequest)?;
         let leadership = self.can_change_voters(node)?;
         if node.voters.directory(id).is_some() {
@@ -51,13 +56,25 @@ impl Role {
             return Err(ErrorCode::RequestTimedOut);
         }
         let mut voters = node.voters.list(node.own_voter());
-        voters.push(Voter { id, directory, endpoint: Some((listener.host.to_string(), listener.port)) });
+        voters.push(Voter {
+            id,
+            directory,
+            endpoint: Some((listener.host.to_string(), listener.port)),
+        });
         sort_short(&mut voters, |a, b| a.id < b.id);
         let timeout = Duration::from_millis(body.timeout_ms.max(0) as u64);
-        Ok(NewVoters { voters, timeout, awaits_commit: body.ack_when_committed })
+        Ok(NewVoters {
+            voters,
+            timeout,
+            awaits_commit: body.ack_when_committed,
+        })
     }
 
-    fn remove_voter(&self, node: &Node, body: &RemoveRaftVoterRequest) -> Result<NewVoters, ErrorCode> {
+    fn remove_voter(
+        &self,
+        node: &Node,
+        body: &RemoveRaftVoterRequest,
+    ) -> Result<NewVoters, ErrorCode> {
         let (id, directory) = (BrokerId(body.voter_id), body.voter_directory_id);
         if node.is_other_cluster(body.cluster_id.as_ref()) {
             return Err(ErrorCode::InconsistentClusterId);
@@ -70,10 +87,18 @@ impl Role {
             return Err(ErrorCode::InvalidRequest);
         }
         voters.retain(|voter| voter.id != id);
-        Ok(NewVoters { voters, timeout: node.config.quorum_request_timeout(), awaits_commit: true })
+        Ok(NewVoters {
+            voters,
+            timeout: node.config.quorum_request_timeout(),
+            awaits_commit: true,
+        })
     }
 
-    fn update_voter(&mut self, node: &Node, body: &UpdateRaftVoterRequest) -> Result<NewVoters, ErrorCode> {
+    fn update_voter(
+        &mut self,
+        node: &Node,
+        body: &UpdateRaftVoterRequest,
+    ) -> Result<NewVoters, ErrorCode> {
         let (id, directory) = (BrokerId(body.voter_id), body.voter_directory_id);
         if node.is_other_cluster(body.cluster_id.as_ref()) {
             return Err(ErrorCode::InconsistentClusterId);
@@ -88,12 +113,18 @@ impl Role {
         let voter = known.ok_or(ErrorCode::VoterNotFound)?;
         voter.directory = directory;
         voter.endpoint = Some((listener.host.to_string(), listener.port));
-        Ok(NewVoters { voters, timeout: node.config.quorum_request_timeout(), awaits_commit: true })
+        Ok(NewVoters {
+            voters,
+            timeout: node.config.quorum_request_timeout(),
+            awaits_commit: true,
+        })
     }
 
     /// The leadership, if a change can begin now.
     fn can_change_voters(&self, node: &Node) -> Result<&Leadership, ErrorCode> {
-        let Role::Leader(leadership) = self else { return Err(ErrorCode::NotLeaderOrFollower) };
+        let Role::Leader(leadership) = self else {
+            return Err(ErrorCode::NotLeaderOrFollower);
+        };
         if !leadership.is_established(node) {
             return Err(ErrorCode::RequestTimedOut);
         }
@@ -113,18 +144,29 @@ impl Role {
         asked: Result<NewVoters, ErrorCode>,
     ) {
         let (turn, token) = (&mut call.turn, call.token);
-        let begun = asked.and_then(|NewVoters { voters, timeout, awaits_commit }| {
-            let end = self.append_voters(node, turn, voters);
-            let (Ok(end), Role::Leader(leadership)) = (end, self) else {
-                return Err(ErrorCode::NotLeaderOrFollower);
-            };
-            let change = Change { token, kind, end, deadline: turn.now + timeout };
-            match awaits_commit {
-                true => leadership.change = Some(change),
-                false => change.succeed(node, turn),
-            }
-            Ok(())
-        });
+        let begun = asked.and_then(
+            |NewVoters {
+                 voters,
+                 timeout,
+                 awaits_commit,
+             }| {
+                let end = self.append_voters(node, turn, voters);
+                let (Ok(end), Role::Leader(leadership)) = (end, self) else {
+                    return Err(ErrorCode::NotLeaderOrFollower);
+                };
+                let change = Change {
+                    token,
+                    kind,
+                    end,
+                    deadline: turn.now + timeout,
+                };
+                match awaits_commit {
+                    true => leadership.change = Some(change),
+                    false => change.succeed(node, turn),
+                }
+                Ok(())
+            },
+        );
         if let Err(error) = begun {
             node.reply(turn, token, response(node, kind, Some(error)));
         }
@@ -142,15 +184,23 @@ impl Role {
 
     /// Times out the waiting change, and records this leader's own endpoint and directory id when they have changed.
     pub(super) fn tick_voters(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
-        let Role::Leader(leadership) = self else { return };
-        if let Some(change) = leadership.change.take_if(|change| change.deadline <= turn.now) {
+        let Role::Leader(leadership) = self else {
+            return;
+        };
+        if let Some(change) = leadership
+            .change
+            .take_if(|change| change.deadline <= turn.now)
+        {
             change.fail(node, turn, ErrorCode::RequestTimedOut);
         }
         if self.can_change_voters(node).is_ok()
             && let Some(own) = node.outdated_voter()
         {
             let mut voters = node.voters.list(own.clone());
-            voters.iter_mut().filter(|voter| voter.id == own.id).for_each(|voter| *voter = own.clone());
+            voters
+                .iter_mut()
+                .filter(|voter| voter.id == own.id)
+                .for_each(|voter| *voter = own.clone());
             // The next tick tries again.
             let _ = self.append_voters(node, turn, voters);
         }
@@ -162,21 +212,29 @@ impl Role {
     /// The lost storage may have voted for a later leader. So the unchanged voters first commit a record without it,
     /// which shows that no such leader was elected, or can be.
     fn replace_lost_voter(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
-        let Ok(leadership) = self.can_change_voters(node) else { return };
+        let Ok(leadership) = self.can_change_voters(node) else {
+            return;
+        };
         let new_storage = node.voters.ids().find_map(|id| {
             let replica = leadership.replicas.get(&id)?;
             let is_new = !node.voters.votes(id, replica.directory);
             (is_new && replica.end >= node.high_watermark).then_some((id, *replica))
         });
-        let Some((id, replica)) = new_storage else { return };
+        let Some((id, replica)) = new_storage else {
+            return;
+        };
         let mut voters = node.voters.list(node.own_voter());
-        if replica.seen_before.is_some_and(|end| end <= node.high_watermark) {
+        if replica
+            .seen_before
+            .is_some_and(|end| end <= node.high_watermark)
+        {
             voters
                 .iter_mut()
                 .filter(|voter| voter.id == id)
                 .for_each(|voter| voter.directory = replica.directory);
         }
-        if let (Ok(end), Role::Leader(leadership)) = (self.append_voters(node, turn, voters), self) {
+        if let (Ok(end), Role::Leader(leadership)) = (self.append_voters(node, turn, voters), self)
+        {
             leadership.replicas.entry(id).or_default().seen_before = Some(end);
         }
     }
@@ -185,14 +243,20 @@ impl Role {
 impl Leadership {
     /// True if the replica had fetched up to the log end offset within the last fetch timeout.
     fn has_caught_up(&self, node: &Node, now: Instant, id: BrokerId, directory: Uuid) -> bool {
-        let replica = self.replicas.get(&id).filter(|replica| replica.directory == directory);
+        let replica = self
+            .replicas
+            .get(&id)
+            .filter(|replica| replica.directory == directory);
         let recent = |at: Instant| at + node.config.quorum_fetch_timeout() > now;
         replica.is_some_and(|replica| replica.caught_up_at.is_some_and(recent))
     }
 
     /// Answers the waiting change when the high watermark has passed its record.
     pub(super) fn answer_committed_change(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
-        if let Some(change) = self.change.take_if(|change| change.end <= node.high_watermark) {
+        if let Some(change) = self
+            .change
+            .take_if(|change| change.end <= node.high_watermark)
+        {
             change.succeed(node, turn);
         }
     }
@@ -201,20 +265,23 @@ impl Leadership {
 impl Serve<AddRaftVoterRequest, Call<'_>, ()> for Quorum {
     fn serve(&mut self, request: AddRaftVoterRequest, mut call: Call<'_>) {
         let asked = self.role.add_voter(&self.node, call.turn.now, &request);
-        self.role.change_voters(&mut self.node, &mut call, Kind::Add, asked);
+        self.role
+            .change_voters(&mut self.node, &mut call, Kind::Add, asked);
     }
 }
 
 impl Serve<RemoveRaftVoterRequest, Call<'_>, ()> for Quorum {
     fn serve(&mut self, request: RemoveRaftVoterRequest, mut call: Call<'_>) {
         let asked = self.role.remove_voter(&self.node, &request);
-        self.role.change_voters(&mut self.node, &mut call, Kind::Remove, asked);
+        self.role
+            .change_voters(&mut self.node, &mut call, Kind::Remove, asked);
     }
 }
 
 impl Serve<UpdateRaftVoterRequest, Call<'_>, ()> for Quorum {
     fn serve(&mut self, request: UpdateRaftVoterRequest, mut call: Call<'_>) {
         let asked = self.role.update_voter(&self.node, &request);
-        self.role.change_voters(&mut self.node, &mut call, Kind::Update, asked);
+        self.role
+            .change_voters(&mut self.node, &mut call, Kind::Update, asked);
     }
 }

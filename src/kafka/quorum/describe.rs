@@ -35,9 +35,14 @@ fn describe_quorum(
             voters.push(match leadership.replica_of_voter(node, voter.id) {
                 _ if voter.id == node.id => describe_self(node, turn.date()),
                 Some(replica) => describe(voter.id, replica, skew),
-                None => {
-                    describe(voter.id, &Replica { directory: voter.directory, ..Replica::default() }, skew)
-                }
+                None => describe(
+                    voter.id,
+                    &Replica {
+                        directory: voter.directory,
+                        ..Replica::default()
+                    },
+                    skew,
+                ),
             });
             nodes.extend(endpoint(voter));
         }
@@ -60,13 +65,19 @@ fn describe_quorum(
     let topic = describe_quorum_response::TopicData::default()
         .with_topic_name(topic_name())
         .with_partitions(vec![partition]);
-    DescribeQuorumResponse::default().with_error_message(None).with_topics(vec![topic]).with_nodes(nodes)
+    DescribeQuorumResponse::default()
+        .with_error_message(None)
+        .with_topics(vec![topic])
+        .with_nodes(nodes)
 }
 
 /// The response to a request for another partition than 0 of the metadata topic.
 fn unknown_partition(request: &DescribeQuorumRequest) -> Option<DescribeQuorumResponse> {
     let asked = request.topics.iter().flat_map(|topic| {
-        topic.partitions.iter().map(move |partition| (topic.topic_name.as_str(), partition.partition_index))
+        topic
+            .partitions
+            .iter()
+            .map(move |partition| (topic.topic_name.as_str(), partition.partition_index))
     });
     if asked.clone().eq([(METADATA_TOPIC, 0)]) {
         return None;
@@ -82,7 +93,11 @@ fn unknown_partition(request: &DescribeQuorumRequest) -> Option<DescribeQuorumRe
             .with_topic_name(topic.topic_name.clone())
             .with_partitions(partitions.collect())
     });
-    Some(DescribeQuorumResponse::default().with_error_message(None).with_topics(topics.collect()))
+    Some(
+        DescribeQuorumResponse::default()
+            .with_error_message(None)
+            .with_topics(topics.collect()),
+    )
 }
 
 fn state(id: BrokerId, directory: Uuid) -> describe_quorum_response::ReplicaState {
@@ -101,7 +116,11 @@ fn describe_self(node: &Node, date: Instant) -> describe_quorum_response::Replic
 fn describe(id: BrokerId, replica: &Replica, skew: Skew) -> describe_quorum_response::ReplicaState {
     let timestamp = |at| skew.date(at).as_timestamp();
     state(id, replica.directory)
-        .with_log_end_offset(if replica.fetched_at.is_some() { replica.end.0 } else { -1 })
+        .with_log_end_offset(if replica.fetched_at.is_some() {
+            replica.end.0
+        } else {
+            -1
+        })
         .with_last_fetch_timestamp(replica.fetched_at.map_or(-1, timestamp))
         .with_last_caught_up_timestamp(replica.caught_up_at.map_or(-1, timestamp))
 }
@@ -113,7 +132,11 @@ fn endpoint(voter: &Voter) -> Option<describe_quorum_response::Node> {
         .with_host(StrBytes::from_string(host))
         .with_port(port);
     let id = messages::BrokerId(voter.id.0);
-    Some(describe_quorum_response::Node::default().with_node_id(id).with_listeners(vec![listener]))
+    Some(
+        describe_quorum_response::Node::default()
+            .with_node_id(id)
+            .with_listeners(vec![listener]),
+    )
 }
 
 impl Serve<DescribeQuorumRequest, Call<'_>, ()> for Quorum {

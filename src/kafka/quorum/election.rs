@@ -46,7 +46,11 @@ impl Role {
         if node.storage_retry_at.is_some() {
             return self.detach(node, turn.now);
         }
-        node.state = QuorumState { epoch: node.state.epoch.next(), voted_for: Some(node.id), ..node.state };
+        node.state = QuorumState {
+            epoch: node.state.epoch.next(),
+            voted_for: Some(node.id),
+            ..node.state
+        };
         node.persist(turn);
         let candidacy = Candidacy::new(node, turn.now, None);
         self.enter(node, Role::Candidate(candidacy));
@@ -56,9 +60,18 @@ impl Role {
         node.outbox.lead_when_stored();
     }
 
-    fn on_vote(&mut self, node: &mut Node, turn: &mut Turn<'_>, body: &VoteRequest) -> VoteResponse {
+    fn on_vote(
+        &mut self,
+        node: &mut Node,
+        turn: &mut Turn<'_>,
+        body: &VoteRequest,
+    ) -> VoteResponse {
         let whole = |error: ErrorCode| VoteResponse::default().with_error_code(error.code());
-        let Some(asked) = body.topics.first().and_then(|topic| topic.partitions.first()) else {
+        let Some(asked) = body
+            .topics
+            .first()
+            .and_then(|topic| topic.partitions.first())
+        else {
             return whole(ErrorCode::InvalidRequest);
         };
         if node.is_other_cluster(body.cluster_id.as_ref()) {
@@ -84,7 +97,10 @@ impl Role {
         turn: &mut Turn<'_>,
         asked: &vote_request::PartitionData,
     ) -> Result<bool, ErrorCode> {
-        let (candidate, epoch) = (BrokerId(asked.replica_id.0), LeaderEpoch(asked.replica_epoch));
+        let (candidate, epoch) = (
+            BrokerId(asked.replica_id.0),
+            LeaderEpoch(asked.replica_epoch),
+        );
         // The candidate may be missing from this node's set of voters: the log here may not have the newest set yet.
         if !node.is_asked_as(asked.voter_directory_id) {
             return Err(ErrorCode::InvalidVoterKey);
@@ -92,7 +108,10 @@ impl Role {
         if epoch < node.state.epoch {
             return Err(ErrorCode::FencedLeaderEpoch);
         }
-        let theirs = (LeaderEpoch(asked.last_offset_epoch), Offset(asked.last_offset));
+        let theirs = (
+            LeaderEpoch(asked.last_offset_epoch),
+            Offset(asked.last_offset),
+        );
         let up_to_date = theirs >= node.durable_position() || mutated(Mutation::VoteForShorterLog);
         // Damaged metadata is better than none.
         let up_to_date = up_to_date && !(node.restart.is_damaged && theirs.1 == Offset::ZERO);
@@ -140,8 +159,16 @@ impl Role {
         {
             candidacy.ask_again.insert(from, turn.now + RETRY);
         }
-        let Ok(Response::Vote(body)) = result else { return };
-        let Some(answer) = body.topics.first().and_then(|topic| topic.partitions.first()) else { return };
+        let Ok(Response::Vote(body)) = result else {
+            return;
+        };
+        let Some(answer) = body
+            .topics
+            .first()
+            .and_then(|topic| topic.partitions.first())
+        else {
+            return;
+        };
         let learned = self.learn(node, turn, answer.leader_id.0, answer.leader_epoch);
         if purpose == Purpose::Epoch && answer.error_code == 0 {
             node.heard_since(from, answer.leader_epoch);
@@ -150,8 +177,12 @@ impl Role {
             return;
         }
         let (needed, voters) = (node.votes_needed(), node.voters.ids().len());
-        let backoff = 1 + node.rng.below(node.config.quorum_election_backoff_max().as_millis() as u64);
-        let Some(candidacy) = self.canvass(purpose) else { return };
+        let backoff = 1 + node
+            .rng
+            .below(node.config.quorum_election_backoff_max().as_millis() as u64);
+        let Some(candidacy) = self.canvass(purpose) else {
+            return;
+        };
         match answer.vote_granted {
             true => candidacy.granted.insert(from),
             false => candidacy.rejected.insert(from),
@@ -170,7 +201,9 @@ impl Role {
             Purpose::PreVote => {}
             _ => {
                 if lost {
-                    candidacy.ends_at = candidacy.ends_at.min(turn.now + Duration::from_millis(backoff));
+                    candidacy.ends_at = candidacy
+                        .ends_at
+                        .min(turn.now + Duration::from_millis(backoff));
                 }
                 self.lead_if_elected(node, turn);
             }
@@ -188,7 +221,9 @@ impl Role {
 
     /// Ends a failed pre-vote: this node follows its previous leader again.
     fn lose_pre_vote(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
-        let Role::Prospective(candidacy) = self else { return };
+        let Role::Prospective(candidacy) = self else {
+            return;
+        };
         match candidacy.leader {
             Some(leader) => self.follow_from_now(node, turn, leader),
             None => self.detach(node, turn.now),
@@ -197,24 +232,40 @@ impl Role {
 
     /// Leads if a majority has granted its vote and this node's own vote is durable.
     pub(super) fn lead_if_elected(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
-        let Role::Candidate(candidacy) = self else { return };
+        let Role::Candidate(candidacy) = self else {
+            return;
+        };
         if candidacy.granted.len() < node.votes_needed() || !node.state_is_stored() {
             return;
         }
         let granted: Vec<BrokerId> = candidacy.granted.iter().copied().collect();
-        let (start, fetch_timeout) = (node.log.log_end_offset(), node.config.quorum_fetch_timeout());
-        self.enter(node, Role::Leader(Leadership::new(turn.now, start, fetch_timeout)));
-        let (timestamp, voters) = (turn.date().as_timestamp(), node.voters.ids().collect::<Vec<_>>());
+        let (start, fetch_timeout) = (
+            node.log.log_end_offset(),
+            node.config.quorum_fetch_timeout(),
+        );
+        self.enter(
+            node,
+            Role::Leader(Leadership::new(turn.now, start, fetch_timeout)),
+        );
+        let (timestamp, voters) = (
+            turn.date().as_timestamp(),
+            node.voters.ids().collect::<Vec<_>>(),
+        );
         let mut batch = leader_change(timestamp, node.id, &voters, &granted).to_vec();
         if node.voters.latest().is_none() {
             // From this record on the log names the voters, and the configuration no longer counts.
             let voters = node.voters.list(node.own_voter());
-            let records = [ControlRecord::KraftVersion(1), ControlRecord::Voters(voters)];
+            let records = [
+                ControlRecord::KraftVersion(1),
+                ControlRecord::Voters(voters),
+            ];
             batch.extend_from_slice(&control_batch(timestamp, &records));
         } else if !node.restart.replaced_voters.is_empty() {
             // Each new storage then announces its directory id, as in a new cluster.
             let mut voters = node.voters.list(node.own_voter());
-            let replaced = voters.iter_mut().filter(|voter| node.restart.replaced_voters.contains(&voter.id));
+            let replaced = voters
+                .iter_mut()
+                .filter(|voter| node.restart.replaced_voters.contains(&voter.id));
             replaced.for_each(|voter| voter.directory = Uuid::nil());
             batch.extend_from_slice(&control_batch(timestamp, &[ControlRecord::Voters(voters)]));
         }

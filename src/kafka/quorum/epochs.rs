@@ -6,8 +6,8 @@ use tabmq_base::types::{BrokerId, LeaderEpoch};
 use tabmq_effects::{Call, PeerResult, Turn};
 use tabmq_protocol::error::code_of;
 use tabmq_protocol::messages::{
-    BeginQuorumEpochRequest, BeginQuorumEpochResponse, EndQuorumEpochRequest, EndQuorumEpochResponse,
-    begin_quorum_epoch_response, end_quorum_epoch_response,
+    BeginQuorumEpochRequest, BeginQuorumEpochResponse, EndQuorumEpochRequest,
+    EndQuorumEpochResponse, begin_quorum_epoch_response, end_quorum_epoch_response,
 };
 use tabmq_protocol::{ErrorCode, Response, Serve};
 
@@ -22,8 +22,13 @@ impl Role {
         turn: &mut Turn<'_>,
         body: &BeginQuorumEpochRequest,
     ) -> BeginQuorumEpochResponse {
-        let whole = |error: ErrorCode| BeginQuorumEpochResponse::default().with_error_code(error.code());
-        let Some(begun) = body.topics.first().and_then(|topic| topic.partitions.first()) else {
+        let whole =
+            |error: ErrorCode| BeginQuorumEpochResponse::default().with_error_code(error.code());
+        let Some(begun) = body
+            .topics
+            .first()
+            .and_then(|topic| topic.partitions.first())
+        else {
             return whole(ErrorCode::InvalidRequest);
         };
         if node.is_other_cluster(body.cluster_id.as_ref()) {
@@ -59,9 +64,10 @@ impl Role {
         result: &PeerResult,
     ) {
         let answer = match result {
-            Ok(Response::BeginQuorumEpoch(body)) => {
-                body.topics.first().and_then(|topic| topic.partitions.first())
-            }
+            Ok(Response::BeginQuorumEpoch(body)) => body
+                .topics
+                .first()
+                .and_then(|topic| topic.partitions.first()),
             _ => None,
         };
         if let Some(answer) = answer {
@@ -83,8 +89,13 @@ impl Role {
         turn: &mut Turn<'_>,
         body: &EndQuorumEpochRequest,
     ) -> EndQuorumEpochResponse {
-        let Some(ended) = body.topics.first().and_then(|topic| topic.partitions.first()) else {
-            return EndQuorumEpochResponse::default().with_error_code(ErrorCode::InvalidRequest.code());
+        let Some(ended) = body
+            .topics
+            .first()
+            .and_then(|topic| topic.partitions.first())
+        else {
+            return EndQuorumEpochResponse::default()
+                .with_error_code(ErrorCode::InvalidRequest.code());
         };
         let epoch = LeaderEpoch(ended.leader_epoch);
         let error = (epoch < node.state.epoch).then_some(ErrorCode::FencedLeaderEpoch);
@@ -92,7 +103,10 @@ impl Role {
             self.see_epoch(node, turn, epoch);
             let follows = node.leader == Some(BrokerId(ended.leader_id.0)) && !node.is_leader();
             if follows && node.may_start_election() {
-                let place = ended.preferred_candidates.iter().position(|c| c.candidate_id.0 == node.id.0);
+                let place = ended
+                    .preferred_candidates
+                    .iter()
+                    .position(|c| c.candidate_id.0 == node.id.0);
                 self.succeed(node, turn, place);
             }
         }
@@ -116,20 +130,30 @@ impl Role {
         let base = node.config.quorum_election_timeout().as_millis() as u64;
         let wait = place.map_or(2 * base, |place| place as u64 * base);
         let election_at = Some(turn.now + Duration::from_millis(wait));
-        self.enter(node, Role::Unattached { election_at, ask_at: turn.now + RETRY });
+        self.enter(
+            node,
+            Role::Unattached {
+                election_at,
+                ask_at: turn.now + RETRY,
+            },
+        );
     }
 }
 
 impl Serve<BeginQuorumEpochRequest, Call<'_>, ()> for Quorum {
     fn serve(&mut self, request: BeginQuorumEpochRequest, mut call: Call<'_>) {
-        let response = self.role.on_begin_epoch(&mut self.node, &mut call.turn, &request);
+        let response = self
+            .role
+            .on_begin_epoch(&mut self.node, &mut call.turn, &request);
         self.node.reply(&mut call.turn, call.token, response);
     }
 }
 
 impl Serve<EndQuorumEpochRequest, Call<'_>, ()> for Quorum {
     fn serve(&mut self, request: EndQuorumEpochRequest, mut call: Call<'_>) {
-        let response = self.role.on_end_epoch(&mut self.node, &mut call.turn, &request);
+        let response = self
+            .role
+            .on_end_epoch(&mut self.node, &mut call.turn, &request);
         self.node.reply(&mut call.turn, call.token, response);
     }
 }

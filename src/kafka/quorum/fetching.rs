@@ -39,7 +39,12 @@ impl Role {
     }
 
     /// The state of this node as a follower of `from`, if it still follows that leader in `epoch`.
-    fn following_in(&mut self, node: &Node, from: BrokerId, epoch: LeaderEpoch) -> Option<&mut Following> {
+    fn following_in(
+        &mut self,
+        node: &Node,
+        from: BrokerId,
+        epoch: LeaderEpoch,
+    ) -> Option<&mut Following> {
         match self {
             Role::Follower(following) if epoch == node.state.epoch && following.leader == from => {
                 Some(following)
@@ -49,7 +54,13 @@ impl Role {
     }
 
     /// Handles a failed fetch: the follower tries again until the fetch timeout. `closed`: the connection was closed.
-    pub(super) fn fetch_failed(&mut self, node: &Node, now: Instant, epoch: LeaderEpoch, closed: bool) {
+    pub(super) fn fetch_failed(
+        &mut self,
+        node: &Node,
+        now: Instant,
+        epoch: LeaderEpoch,
+        closed: bool,
+    ) {
         if epoch == node.state.epoch
             && let Role::Follower(following) = self
         {
@@ -69,7 +80,11 @@ impl Role {
         epoch: LeaderEpoch,
         body: &FetchSnapshotResponse,
     ) {
-        let Some(piece) = body.topics.first().and_then(|topic| topic.partitions.first()) else {
+        let Some(piece) = body
+            .topics
+            .first()
+            .and_then(|topic| topic.partitions.first())
+        else {
             return self.fetch_failed(node, turn.now, epoch, false);
         };
         let current = &piece.current_leader;

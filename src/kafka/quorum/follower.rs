@@ -59,7 +59,8 @@ impl Following {
 
     /// When `tick` is to be called next.
     pub(super) fn next_deadline(&self) -> Instant {
-        self.fetch_at.map_or(self.give_up_at, |at| at.min(self.give_up_at))
+        self.fetch_at
+            .map_or(self.give_up_at, |at| at.min(self.give_up_at))
     }
 
     /// Does everything that is due.
@@ -93,14 +94,28 @@ impl Following {
         self.in_flight = true;
         if let Some(transfer) = &self.transfer {
             let body = transfer.request(node);
-            return node.request(turn, self.leader, Lane::QuorumFetch, body, Purpose::Snapshot);
+            return node.request(
+                turn,
+                self.leader,
+                Lane::QuorumFetch,
+                body,
+                Purpose::Snapshot,
+            );
         }
         // During the check after a pause, the leader must answer at once, even without new records.
         let wait = match node.has_heard(self.leader) {
             false => 0,
-            true => (node.config.quorum_fetch_timeout() / 2).as_millis().min(500) as i32,
+            true => (node.config.quorum_fetch_timeout() / 2)
+                .as_millis()
+                .min(500) as i32,
         };
-        node.request(turn, self.leader, Lane::QuorumFetch, fetch_request(node, wait), Purpose::Fetch);
+        node.request(
+            turn,
+            self.leader,
+            Lane::QuorumFetch,
+            fetch_request(node, wait),
+            Purpose::Fetch,
+        );
     }
 
     /// Handles the leader's response to a fetch.
@@ -121,11 +136,18 @@ impl Following {
         }
         let (snapshot, diverging) = (&partition.snapshot_id, &partition.diverging_epoch);
         if snapshot.end_offset >= 0 && snapshot.epoch >= 0 {
-            let id = SnapshotId { end: Offset(snapshot.end_offset), epoch: LeaderEpoch(snapshot.epoch) };
+            let id = SnapshotId {
+                end: Offset(snapshot.end_offset),
+                epoch: LeaderEpoch(snapshot.epoch),
+            };
             self.transfer = Some(Transfer::new(id));
         } else if diverging.end_offset >= 0 && diverging.epoch >= 0 {
             // The rest of the log may still diverge, so the leader's high watermark does not apply to it yet.
-            node.truncate_to_leader(turn, LeaderEpoch(diverging.epoch), Offset(diverging.end_offset));
+            node.truncate_to_leader(
+                turn,
+                LeaderEpoch(diverging.epoch),
+                Offset(diverging.end_offset),
+            );
         } else {
             let records = partition.records.filter(|records| !records.is_empty());
             if records.is_some_and(|records| node.append_fetched(turn, &records).is_err()) {
@@ -156,7 +178,9 @@ impl Following {
         piece: &fetch_snapshot_response::PartitionSnapshot,
     ) {
         self.in_flight = false;
-        let Some(transfer) = self.transfer.take() else { return self.fetch(node, turn) };
+        let Some(transfer) = self.transfer.take() else {
+            return self.fetch(node, turn);
+        };
         if !transfer.is_continued_by(piece) {
             // The transfer begins again, with the leader's newest snapshot.
             self.fetch_at = Some(turn.now + RETRY);

@@ -58,7 +58,13 @@ pub(super) struct Replica {
 impl Replica {
     /// Notes a fetch from offset `end` while the leader's log ends at `log_end`. The replica has caught up if it has
     /// every record that the leader has now, or had at the previous fetch (Kafka's `ReplicaState`).
-    pub(super) fn fetched(&mut self, now: Instant, before: Option<Instant>, end: Offset, log_end: Offset) {
+    pub(super) fn fetched(
+        &mut self,
+        now: Instant,
+        before: Option<Instant>,
+        end: Offset,
+        log_end: Offset,
+    ) {
         if end >= log_end {
             self.caught_up_at = Some(now);
         } else if end >= self.log_end && before.is_some() {
@@ -93,7 +99,10 @@ impl Leadership {
         let parked = self.parked.values().map(|parked| parked.deadline).min();
         let change = self.change.as_ref().map(|change| change.deadline);
         let begin_again = self.begin_again.values().min().copied();
-        earliest(earliest(parked, change), earliest(Some(self.check_at), begin_again))
+        earliest(
+            earliest(parked, change),
+            earliest(Some(self.check_at), begin_again),
+        )
     }
 
     /// See `Quorum::renew_peers`.
@@ -123,7 +132,10 @@ impl Leadership {
     pub(super) fn heard(&mut self, now: Instant, id: BrokerId, directory: Uuid) -> &mut Replica {
         let replica = self.replicas.entry(id).or_default();
         if replica.directory != directory {
-            *replica = Replica { directory, ..Replica::default() };
+            *replica = Replica {
+                directory,
+                ..Replica::default()
+            };
         }
         replica.fetched_at = Some(now);
         replica
@@ -131,7 +143,9 @@ impl Leadership {
 
     /// A voter's replica, if the voter fetches with the directory id that it votes with.
     pub(super) fn replica_of_voter(&self, node: &Node, id: BrokerId) -> Option<&Replica> {
-        self.replicas.get(&id).filter(|replica| node.voters.votes(id, replica.directory))
+        self.replicas
+            .get(&id)
+            .filter(|replica| node.voters.votes(id, replica.directory))
     }
 
     /// The other voters, the one with the longest log first.
@@ -147,7 +161,11 @@ impl Leadership {
     /// committed records. Returns true if it has moved.
     pub(super) fn advance_high_watermark(&self, node: &mut Node) -> bool {
         let majority = node.majority();
-        let majority = if mutated(Mutation::QuorumCommitsWithoutMajority) { 1 } else { majority };
+        let majority = if mutated(Mutation::QuorumCommitsWithoutMajority) {
+            1
+        } else {
+            majority
+        };
         let own = match mutated(Mutation::QuorumCountsUnflushedTail) {
             true => node.log.log_end_offset(),
             false => node.log.durable_end_offset(),
@@ -160,7 +178,8 @@ impl Leadership {
         let mut ends: Vec<Offset> = node.voters.ids().map(end_of).collect();
         sort_short(&mut ends, |a, b| a > b);
         let reached = ends.get(majority - 1).map(|reached| own.min(*reached));
-        let reached = reached.filter(|reached| *reached > self.epoch_start && *reached > node.high_watermark);
+        let reached =
+            reached.filter(|reached| *reached > self.epoch_start && *reached > node.high_watermark);
         node.high_watermark = reached.unwrap_or(node.high_watermark);
         reached.is_some()
     }
@@ -173,7 +192,8 @@ impl Leadership {
         let since = now - 2 * node.config.quorum_fetch_timeout();
         let fetches = |id: &BrokerId| {
             let replica = self.replica_of_voter(node, *id);
-            *id == node.id || replica.is_some_and(|replica| replica.fetched_at.is_some_and(|at| at >= since))
+            *id == node.id
+                || replica.is_some_and(|replica| replica.fetched_at.is_some_and(|at| at >= since))
         };
         node.voters.ids().filter(fetches).count() < node.majority()
     }
@@ -183,11 +203,20 @@ impl Leadership {
         let now = turn.now;
         if self.check_at <= now {
             self.check_at = now + node.config.quorum_fetch_timeout() / 2;
-            let gone = |replica: &Replica| replica.fetched_at.is_none_or(|at| at + OBSERVER_SESSION < now);
-            self.replicas.retain(|id, replica| node.voters.directory(*id).is_some() || !gone(replica));
+            let gone = |replica: &Replica| {
+                replica
+                    .fetched_at
+                    .is_none_or(|at| at + OBSERVER_SESSION < now)
+            };
+            self.replicas
+                .retain(|id, replica| node.voters.directory(*id).is_some() || !gone(replica));
         }
-        let due: Vec<BrokerId> =
-            self.begin_again.iter().filter(|(_, at)| **at <= now).map(|(id, _)| *id).collect();
+        let due: Vec<BrokerId> = self
+            .begin_again
+            .iter()
+            .filter(|(_, at)| **at <= now)
+            .map(|(id, _)| *id)
+            .collect();
         self.begin_again.retain(|_, at| *at > now);
         for voter in due {
             send_begin_epoch(node, turn, voter);

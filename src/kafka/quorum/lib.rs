@@ -129,10 +129,20 @@ struct Announced {
 
 impl Quorum {
     /// Opens the node with the logs and the state that storage holds, and removes them from `recovered`.
-    pub fn open(turn: &mut Turn<'_>, config: &BrokerConfig, recovered: &mut Opened, rng: Rng) -> Self {
+    pub fn open(
+        turn: &mut Turn<'_>,
+        config: &BrokerConfig,
+        recovered: &mut Opened,
+        rng: Rng,
+    ) -> Self {
         let mut node = Node::open(turn, config, recovered, rng);
         let role = Role::unattached(&mut node, turn.now);
-        let mut quorum = Self { node, role, replay: Replay::default(), announced: Announced::default() };
+        let mut quorum = Self {
+            node,
+            role,
+            replay: Replay::default(),
+            announced: Announced::default(),
+        };
         let Quorum { node, role, .. } = &mut quorum;
         node.name_directory(turn);
         // The role is chosen after `name_directory`, because the directory id decides whether this node votes.
@@ -222,13 +232,19 @@ impl Quorum {
 
     /// True if a new snapshot is due at `now`.
     pub fn wants_snapshot(&self, now: Instant) -> bool {
-        self.node.snapshots.due_at(self.replay.at).is_some_and(|at| at <= now)
+        self.node
+            .snapshots
+            .due_at(self.replay.at)
+            .is_some_and(|at| at <= now)
     }
 
     /// Writes a snapshot of everything replayed so far. `values` are the values of its records.
     pub fn write_snapshot(&mut self, turn: &mut Turn<'_>, values: Vec<Bytes>) {
         let (node, end) = (&mut self.node, self.replay.at);
-        let id = SnapshotId { epoch: node.epoch_before(end), end };
+        let id = SnapshotId {
+            epoch: node.epoch_before(end),
+            end,
+        };
         let voters = node.voters.at(end).map(<[Voter]>::to_vec);
         let snapshot = Snapshot::new(id, turn.date().as_timestamp(), voters, values);
         node.snapshots.write(turn, &mut node.ios, snapshot);
@@ -258,8 +274,19 @@ impl Quorum {
 
     /// Handles a request of the quorum's APIs. The response goes to `call.turn`, now or later.
     pub fn handle_request(&mut self, request: QuorumRequest, call: Call<'_>) {
-        let Call { mut turn, token, version } = call;
-        request.serve_by(self, Call { turn: turn.reborrow(), token, version });
+        let Call {
+            mut turn,
+            token,
+            version,
+        } = call;
+        request.serve_by(
+            self,
+            Call {
+                turn: turn.reborrow(),
+                token,
+                version,
+            },
+        );
         self.announce(&mut turn);
     }
 
@@ -278,7 +305,9 @@ impl Quorum {
         result: PeerResult,
     ) {
         let Quorum { node, role, .. } = self;
-        let Some((purpose, epoch)) = node.outbox.answered(id) else { return };
+        let Some((purpose, epoch)) = node.outbox.answered(id) else {
+            return;
+        };
         match (purpose, result) {
             (Purpose::PreVote | Purpose::Vote | Purpose::Epoch, result) => {
                 role.on_vote_response(node, turn, from, (purpose, epoch), &result);
@@ -301,8 +330,12 @@ impl Quorum {
 
     /// Handles the result of an operation on the metadata log, its snapshots or the quorum's state.
     pub fn handle_io(&mut self, turn: &mut Turn<'_>, io: IoId, result: IoResult) {
-        let Quorum { node, role, replay, .. } = self;
-        let Some(io_for) = node.ios.ended(io) else { return };
+        let Quorum {
+            node, role, replay, ..
+        } = self;
+        let Some(io_for) = node.ios.ended(io) else {
+            return;
+        };
         match (io_for, result) {
             (IoFor::Snapshots, result) => {
                 let written = node.snapshots.io_ended(turn, &mut node.ios, io, &result);
@@ -310,7 +343,8 @@ impl Quorum {
             }
             (IoFor::Log, result) => self.log_written(turn, &result),
             (IoFor::State, result) => {
-                node.outbox.state_written(!matches!(result, IoResult::Failed(_)));
+                node.outbox
+                    .state_written(!matches!(result, IoResult::Failed(_)));
                 match result {
                     IoResult::Failed(error) => self.storage_failed(turn, error.coded()),
                     _ => {
@@ -320,7 +354,9 @@ impl Quorum {
                     }
                 }
             }
-            (IoFor::Replay(read), IoResult::Read(chunks)) => replay.read_ended(node, read, Some(&chunks)),
+            (IoFor::Replay(read), IoResult::Read(chunks)) => {
+                replay.read_ended(node, read, Some(&chunks))
+            }
             (IoFor::Fetch(token, read), IoResult::Read(chunks)) => {
                 serving::answer_from_storage(node, turn, token, read, &chunks);
             }
@@ -368,10 +404,13 @@ impl Quorum {
 
     /// Closes the connections whose responses were held back, and resigns. The node takes part again when storage works.
     fn storage_failed(&mut self, turn: &mut Turn<'_>, coded: Coded) {
-        turn.fx.event_because(coded, |reason| ClusterEvent::StorageFailed { reason });
+        turn.fx
+            .event_because(coded, |reason| ClusterEvent::StorageFailed { reason });
         self.node.outbox.drop_held(turn);
         self.resign(turn);
-        self.node.storage_retry_at.get_or_insert(turn.now + STORAGE_RETRY);
+        self.node
+            .storage_retry_at
+            .get_or_insert(turn.now + STORAGE_RETRY);
     }
 
     // --- time ---
@@ -421,15 +460,26 @@ impl Quorum {
 
     /// Tells the page when the role, the epoch, the leader or the voters have changed.
     fn announce(&mut self, turn: &mut Turn<'_>) {
-        let Quorum { node, role, announced, .. } = self;
+        let Quorum {
+            node,
+            role,
+            announced,
+            ..
+        } = self;
         let (role, epoch, leader) = (role.name(node), node.state.epoch, node.leader);
         if announced.role != Some((role, epoch, leader)) {
             announced.role = Some((role, epoch, leader));
-            turn.fx.event(ClusterEvent::QuorumRole { role, epoch, leader });
+            turn.fx.event(ClusterEvent::QuorumRole {
+                role,
+                epoch,
+                leader,
+            });
         }
         if !node.voters.ids().eq(announced.voters.iter().copied()) {
             announced.voters = node.voters.ids().collect();
-            turn.fx.event(ClusterEvent::QuorumVoters { voters: announced.voters.clone() });
+            turn.fx.event(ClusterEvent::QuorumVoters {
+                voters: announced.voters.clone(),
+            });
         }
     }
 }

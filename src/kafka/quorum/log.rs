@@ -27,7 +27,10 @@ impl Node {
         op: IoOp,
         io_for: impl FnOnce(LogRead) -> IoFor,
     ) {
-        let read = LogRead { from, truncations: self.log.truncations() };
+        let read = LogRead {
+            from,
+            truncations: self.log.truncations(),
+        };
         self.ios.submit(turn, io_for(read), op);
     }
 
@@ -48,11 +51,17 @@ impl Node {
             return LeaderEpoch::default();
         }
         let in_log = self.log.epoch_at(end.plus(-1));
-        in_log.or(self.snapshots.start().map(|start| start.epoch)).unwrap_or_default()
+        in_log
+            .or(self.snapshots.start().map(|start| start.epoch))
+            .unwrap_or_default()
     }
 
     /// Appends the leader's records.
-    pub(super) fn append_fetched(&mut self, turn: &mut Turn<'_>, records: &Bytes) -> Result<(), AppendError> {
+    pub(super) fn append_fetched(
+        &mut self,
+        turn: &mut Turn<'_>,
+        records: &Bytes,
+    ) -> Result<(), AppendError> {
         self.log.append_as_follower(records, turn.date())?;
         self.voters.appended(records);
         self.submit_log_io(turn);
@@ -60,8 +69,16 @@ impl Node {
     }
 
     /// Truncates the log to where it agrees with the leader's, whose records of `epoch` end at `end`.
-    pub(super) fn truncate_to_leader(&mut self, turn: &mut Turn<'_>, epoch: LeaderEpoch, end: Offset) {
-        let own = self.log.end_offset_for_epoch(epoch).map_or(Offset::ZERO, |(_, end)| end);
+    pub(super) fn truncate_to_leader(
+        &mut self,
+        turn: &mut Turn<'_>,
+        epoch: LeaderEpoch,
+        end: Offset,
+    ) {
+        let own = self
+            .log
+            .end_offset_for_epoch(epoch)
+            .map_or(Offset::ZERO, |(_, end)| end);
         let to = own.min(end);
         assert!(
             to >= self.high_watermark,
@@ -75,7 +92,9 @@ impl Node {
     /// Makes the log begin at the snapshot in force. A log that ends before the snapshot is emptied and starts at the
     /// snapshot's end. Returns true in that case, because the snapshot may name other voters.
     pub(super) fn begin_log_at_snapshot(&mut self) -> bool {
-        let Some(snapshot) = self.snapshots.latest() else { return false };
+        let Some(snapshot) = self.snapshots.latest() else {
+            return false;
+        };
         let id = snapshot.id;
         let end = self.log.log_end_offset();
         let behind = end < id.end || self.epoch_before(end) < id.epoch;

@@ -75,16 +75,32 @@ pub(super) struct Node {
 
 impl Node {
     /// Opens the logs and the state that storage holds, and removes them from `recovered`.
-    pub(super) fn open(turn: &mut Turn<'_>, config: &BrokerConfig, recovered: &mut Opened, rng: Rng) -> Self {
-        let Stored { state, snapshots, log, ops, voters, is_damaged } = Stored::take(turn, config, recovered);
+    pub(super) fn open(
+        turn: &mut Turn<'_>,
+        config: &BrokerConfig,
+        recovered: &mut Opened,
+        rng: Rng,
+    ) -> Self {
+        let Stored {
+            state,
+            snapshots,
+            log,
+            ops,
+            voters,
+            is_damaged,
+        } = Stored::take(turn, config, recovered);
         let mut ios = Ios::default();
         snapshots.delete_outdated(turn, &mut ios);
         for op in ops {
             ios.submit(turn, IoFor::Log, op);
         }
         let is_fresh = config.has_run || log.log_end_offset() > Offset::ZERO;
-        let restart =
-            Restart { is_fresh, is_damaged, epoch_at_start: Some(state.epoch), ..Restart::default() };
+        let restart = Restart {
+            is_fresh,
+            is_damaged,
+            epoch_at_start: Some(state.epoch),
+            ..Restart::default()
+        };
         let mut node = Self {
             id: config.node_id,
             config: config.clone(),
@@ -129,7 +145,9 @@ impl Node {
 
     /// True if a request for the voter with this directory id is for this node. A nil id is for any storage.
     pub(super) fn is_asked_as(&self, directory: Uuid) -> bool {
-        directory.is_nil() || directory == self.state.directory || mutated(Mutation::OtherStorageVotes)
+        directory.is_nil()
+            || directory == self.state.directory
+            || mutated(Mutation::OtherStorageVotes)
     }
 
     /// True if a request names another cluster than this node's.
@@ -140,7 +158,10 @@ impl Node {
     /// The number of voters that elect a leader and commit a record.
     pub(super) fn majority(&self) -> usize {
         let counted = match mutated(Mutation::OldMajorityCounts) {
-            true => self.voters.at(self.high_watermark).map_or(self.voters.ids().len(), <[_]>::len),
+            true => self
+                .voters
+                .at(self.high_watermark)
+                .map_or(self.voters.ids().len(), <[_]>::len),
             false => self.voters.ids().len(),
         };
         counted / 2 + 1
@@ -151,7 +172,10 @@ impl Node {
     /// has the record of its removal. Its log is longer, so it grants no vote to the other, and the other can't win
     /// without it.
     pub(super) fn may_start_election(&self) -> bool {
-        let open = self.voters.latest().is_some_and(|(offset, _)| offset >= self.high_watermark);
+        let open = self
+            .voters
+            .latest()
+            .is_some_and(|(offset, _)| offset >= self.high_watermark);
         !self.restart.is_damaged
             && (self.is_voter()
                 || self.restart.replaces_itself
@@ -170,7 +194,9 @@ impl Node {
 
     /// True if the voter has answered since the last pause, or if the check after that pause is complete.
     pub(super) fn has_heard(&self, voter: BrokerId) -> bool {
-        self.recheck.as_ref().is_none_or(|recheck| recheck.heard.contains(&voter))
+        self.recheck
+            .as_ref()
+            .is_none_or(|recheck| recheck.heard.contains(&voter))
     }
 
     /// Between one and two election timeouts, at random, so that the voters do not all start an election at the same time.
@@ -182,7 +208,11 @@ impl Node {
     /// This node's entry in a set of voters.
     pub(super) fn own_voter(&self) -> Voter {
         let endpoint = Some((self.config.host.clone(), self.config.port));
-        Voter { id: self.id, directory: self.state.directory, endpoint }
+        Voter {
+            id: self.id,
+            directory: self.state.directory,
+            endpoint,
+        }
     }
 
     /// The cluster's id, for a request.
@@ -207,7 +237,15 @@ impl Node {
     pub(super) fn persist(&mut self, turn: &mut Turn<'_>) {
         // Flushed to the disk, like the log's appends: Raft relies on nodes that forget neither their vote nor their log.
         let (key, value) = (QUORUM_STATE_KEY.to_owned(), self.state.encode());
-        self.ios.submit(turn, IoFor::State, IoOp::WriteMeta { key, value, flush: true });
+        self.ios.submit(
+            turn,
+            IoFor::State,
+            IoOp::WriteMeta {
+                key,
+                value,
+                flush: true,
+            },
+        );
         self.outbox.writes += 1;
     }
 
@@ -217,7 +255,12 @@ impl Node {
     }
 
     /// Answers a request, now or when the epoch and the vote are durable.
-    pub(super) fn reply(&mut self, turn: &mut Turn<'_>, token: ReplyToken, response: impl Into<Response>) {
+    pub(super) fn reply(
+        &mut self,
+        turn: &mut Turn<'_>,
+        token: ReplyToken,
+        response: impl Into<Response>,
+    ) {
         let reply = Reply::Response(response.into());
         if self.state_is_stored() || mutated(Mutation::VoteBeforePersisted) {
             turn.fx.replies.push_back((token, reply));
@@ -241,7 +284,12 @@ impl Node {
             let id = turn.fx.request(Asker::Quorum, to, lane, body, timeout);
             self.outbox.sent.insert(id, (purpose, self.state.epoch));
         } else {
-            self.outbox.held.push_back(Held::Request { to, lane, body, purpose });
+            self.outbox.held.push_back(Held::Request {
+                to,
+                lane,
+                body,
+                purpose,
+            });
         }
     }
 
@@ -250,13 +298,17 @@ impl Node {
         while self.state_is_stored() {
             match self.outbox.held.pop_front() {
                 None => {
-                    self.storage_retry_at = self.storage_retry_at.filter(|_| self.log.storage_failed());
+                    self.storage_retry_at =
+                        self.storage_retry_at.filter(|_| self.log.storage_failed());
                     return false;
                 }
                 Some(Held::Reply(token, reply)) => turn.fx.replies.push_back((token, reply)),
-                Some(Held::Request { to, lane, body, purpose }) => {
-                    self.request(turn, to, lane, body, purpose)
-                }
+                Some(Held::Request {
+                    to,
+                    lane,
+                    body,
+                    purpose,
+                }) => self.request(turn, to, lane, body, purpose),
                 Some(Held::Lead) => return true,
             }
         }

@@ -30,7 +30,12 @@ pub(super) enum Purpose {
 #[derive(Debug, Clone)]
 pub(super) enum Held {
     Reply(ReplyToken, Reply),
-    Request { to: BrokerId, lane: Lane, body: Request, purpose: Purpose },
+    Request {
+        to: BrokerId,
+        lane: Lane,
+        body: Request,
+        purpose: Purpose,
+    },
     Lead,
 }
 
@@ -77,7 +82,9 @@ impl Outbox {
     pub(super) fn drop_held(&mut self, turn: &mut Turn<'_>) {
         for held in std::mem::take(&mut self.held) {
             if let Held::Reply(token, _) = held {
-                turn.fx.replies.push_back((token, Reply::Close(ErrorCode::KafkaStorageError)));
+                turn.fx
+                    .replies
+                    .push_back((token, Reply::Close(ErrorCode::KafkaStorageError)));
             }
         }
     }

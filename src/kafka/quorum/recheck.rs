@@ -28,9 +28,13 @@ impl Quorum {
             // The only voter: no other leader can have been elected.
             return;
         }
-        node.recheck = Some(Recheck { heard: SortedSet::new(), ask_at: turn.now });
+        node.recheck = Some(Recheck {
+            heard: SortedSet::new(),
+            ask_at: turn.now,
+        });
         // A response that was queued during the pause is out of date. A granted vote stays valid.
-        node.outbox.retain(|purpose| matches!(purpose, Purpose::PreVote | Purpose::Vote));
+        node.outbox
+            .retain(|purpose| matches!(purpose, Purpose::PreVote | Purpose::Vote));
         let fetch_timeout = node.config.quorum_fetch_timeout();
         if let Role::Follower(following) = &mut self.role {
             following.begin_again(turn.now, fetch_timeout);
@@ -50,7 +54,8 @@ impl Quorum {
             _ => Offset::ZERO,
         };
         let of_this_epoch = node.epoch_before(committed) == node.state.epoch
-            || (mutated(Mutation::SureByNewLeader) && node.leader.is_some_and(|id| node.has_heard(id)));
+            || (mutated(Mutation::SureByNewLeader)
+                && node.leader.is_some_and(|id| node.has_heard(id)));
         let sure = node.has_heard_majority() && of_this_epoch && replayed >= committed;
         node.recheck.is_some() && !sure
     }
@@ -65,12 +70,16 @@ impl Node {
     fn has_heard_majority(&self) -> bool {
         let itself = self.is_voter().then_some(self.id);
         let counts = |voter: &BrokerId| Some(*voter) == itself || self.has_heard(*voter);
-        self.voters.ids().filter(counts).count() >= self.majority() || mutated(Mutation::SureWithoutMajority)
+        self.voters.ids().filter(counts).count() >= self.majority()
+            || mutated(Mutation::SureWithoutMajority)
     }
 
     /// When to ask the voters that have not answered yet for their epoch.
     pub(super) fn recheck_deadline(&self) -> Option<Instant> {
-        self.recheck.as_ref().filter(|_| !self.has_heard_majority()).map(|recheck| recheck.ask_at)
+        self.recheck
+            .as_ref()
+            .filter(|_| !self.has_heard_majority())
+            .map(|recheck| recheck.ask_at)
     }
 
     /// Asks the voters that have not answered yet for their epoch.

@@ -38,7 +38,11 @@ pub(super) struct Replay {
 impl Replay {
     /// What to replay next; `None` while there is no more.
     pub(super) fn next(&mut self, node: &mut Node, turn: &mut Turn<'_>) -> Option<Committed> {
-        if let Some(snapshot) = node.snapshots.latest().filter(|snapshot| snapshot.id.end > self.at).cloned()
+        if let Some(snapshot) = node
+            .snapshots
+            .latest()
+            .filter(|snapshot| snapshot.id.end > self.at)
+            .cloned()
         {
             self.ahead = None;
             self.at = snapshot.id.end;
@@ -51,7 +55,10 @@ impl Replay {
         if self.reading {
             return None;
         }
-        match node.log.read(self.at, node.high_watermark, REPLAY_BYTES, true) {
+        match node
+            .log
+            .read(self.at, node.high_watermark, REPLAY_BYTES, true)
+        {
             ReadOutcome::Batches(bytes) => self.hand_out(node, bytes),
             ReadOutcome::NeedsIo(op) => {
                 self.reading = true;
@@ -77,7 +84,10 @@ impl Replay {
             && read.from == self.at
         {
             // The replay stops at damaged storage: without one of its records the metadata image would be wrong.
-            let bytes = node.log.supply(chunks, read.from, node.high_watermark, REPLAY_BYTES, true).ok();
+            let bytes = node
+                .log
+                .supply(chunks, read.from, node.high_watermark, REPLAY_BYTES, true)
+                .ok();
             self.ahead = bytes.filter(|bytes| !bytes.is_empty());
         }
     }

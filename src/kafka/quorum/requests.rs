@@ -4,9 +4,9 @@ use tabmq_base::types::{BrokerId, TopicId};
 use tabmq_effects::{Lane, Turn};
 use tabmq_protocol::StrBytes;
 use tabmq_protocol::messages::{
-    self, BeginQuorumEpochRequest, EndQuorumEpochRequest, FetchRequest, UpdateRaftVoterRequest, VoteRequest,
-    begin_quorum_epoch_request, end_quorum_epoch_request, fetch_request, update_raft_voter_request,
-    vote_request,
+    self, BeginQuorumEpochRequest, EndQuorumEpochRequest, FetchRequest, UpdateRaftVoterRequest,
+    VoteRequest, begin_quorum_epoch_request, end_quorum_epoch_request, fetch_request,
+    update_raft_voter_request, vote_request,
 };
 
 use super::node::Node;
@@ -22,12 +22,18 @@ pub(super) fn send_vote(node: &mut Node, turn: &mut Turn<'_>, voter: BrokerId, p
         .with_replica_epoch(node.state.epoch.0)
         .with_replica_id(messages::BrokerId(node.id.0))
         .with_replica_directory_id(node.state.directory)
-        .with_voter_directory_id(node.voters.directory(voter).filter(|_| !is_replaced).unwrap_or_default())
+        .with_voter_directory_id(
+            node.voters
+                .directory(voter)
+                .filter(|_| !is_replaced)
+                .unwrap_or_default(),
+        )
         .with_last_offset_epoch(last_epoch.0)
         .with_last_offset(last_offset.0)
         .with_pre_vote(purpose != Purpose::Vote);
-    let topic =
-        vote_request::TopicData::default().with_topic_name(topic_name()).with_partitions(vec![partition]);
+    let topic = vote_request::TopicData::default()
+        .with_topic_name(topic_name())
+        .with_partitions(vec![partition]);
     let body = VoteRequest::default()
         .with_cluster_id(node.cluster_id())
         .with_voter_id(messages::BrokerId(voter.0))
@@ -65,7 +71,9 @@ pub(super) fn send_end_epoch(node: &mut Node, turn: &mut Turn<'_>, successors: &
     let topic = end_quorum_epoch_request::TopicData::default()
         .with_topic_name(topic_name())
         .with_partitions(vec![partition]);
-    let body = EndQuorumEpochRequest::default().with_cluster_id(node.cluster_id()).with_topics(vec![topic]);
+    let body = EndQuorumEpochRequest::default()
+        .with_cluster_id(node.cluster_id())
+        .with_topics(vec![topic]);
     for voter in node.voters.others(node.id) {
         node.request(turn, voter, Lane::Quorum, body.clone(), Purpose::End);
     }
@@ -83,7 +91,13 @@ pub(super) fn ask_around(node: &mut Node, turn: &mut Turn<'_>) {
 /// Asks one node for the leader, with a fetch.
 pub(super) fn ask_for_leader(node: &mut Node, turn: &mut Turn<'_>, voter: BrokerId) {
     if node.state_is_stored() {
-        node.request(turn, voter, Lane::QuorumFetch, fetch_request(node, 0), Purpose::Ask);
+        node.request(
+            turn,
+            voter,
+            Lane::QuorumFetch,
+            fetch_request(node, 0),
+            Purpose::Ask,
+        );
     }
 }
 
@@ -115,7 +129,12 @@ pub(super) fn fetch_request(node: &Node, max_wait_ms: i32) -> FetchRequest {
 
 /// Sends the leader UpdateRaftVoter when the log has another endpoint or directory id for this voter.
 pub(super) fn update_voter(node: &mut Node, turn: &mut Turn<'_>, leader: BrokerId) {
-    let Some(own) = node.outdated_voter().filter(|_| node.update_voter_at <= turn.now) else { return };
+    let Some(own) = node
+        .outdated_voter()
+        .filter(|_| node.update_voter_at <= turn.now)
+    else {
+        return;
+    };
     node.update_voter_at = turn.now + node.config.quorum_fetch_timeout();
     let (host, port) = own.endpoint.unwrap_or_default();
     let listener = update_raft_voter_request::Listener::default()

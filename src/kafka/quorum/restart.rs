@@ -20,7 +20,11 @@ use super::node::Node;
 impl Node {
     /// True if the voters that still have their storage are no majority.
     pub(super) fn has_lost_majority(&self) -> bool {
-        self.voters.ids().filter(|id| !self.restart.lost_voters.contains(id)).count() < self.majority()
+        self.voters
+            .ids()
+            .filter(|id| !self.restart.lost_voters.contains(id))
+            .count()
+            < self.majority()
     }
 
     /// Decides, before the pre-vote, whether new storages vote in this election.
@@ -28,7 +32,9 @@ impl Node {
         let replaces = self.has_lost_majority();
         let lost = std::mem::take(&mut self.restart.lost_voters);
         if self.restart.replaces_itself {
-            self.restart.replaced_voters.extend(lost.into_iter().chain([self.id]));
+            self.restart
+                .replaced_voters
+                .extend(lost.into_iter().chain([self.id]));
         } else {
             self.restart.replaced_voters = if replaces { lost } else { SortedSet::new() };
         }
@@ -58,7 +64,11 @@ impl Node {
         }
         let timeout = self.config.quorum_fetch_timeout();
         self.log.log_end_offset() > Offset::ZERO
-            && *self.restart.majority_suffices_at.get_or_insert(now + timeout) <= now
+            && *self
+                .restart
+                .majority_suffices_at
+                .get_or_insert(now + timeout)
+                <= now
     }
 
     /// Call it when the node leads, or its leader has answered a fetch. Deletes the damaged metadata, which the leader's

@@ -22,25 +22,39 @@ const FIRST_ELECTION: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Clone)]
 pub(super) enum Role {
-    Unattached { election_at: Option<Instant>, ask_at: Instant },
+    Unattached {
+        election_at: Option<Instant>,
+        ask_at: Instant,
+    },
     Prospective(Candidacy),
     Candidate(Candidacy),
     Leader(Leadership),
     Follower(Following),
-    Resigned { election_at: Instant },
+    Resigned {
+        election_at: Instant,
+    },
 }
 
 impl Role {
     /// A node that knows no leader.
     pub(super) fn unattached(node: &mut Node, now: Instant) -> Role {
-        let election_at = node.may_start_election().then(|| now + node.random_election_timeout());
-        Role::Unattached { election_at, ask_at: now }
+        let election_at = node
+            .may_start_election()
+            .then(|| now + node.random_election_timeout());
+        Role::Unattached {
+            election_at,
+            ask_at: now,
+        }
     }
 
     /// The role of a node that has just started.
     pub(super) fn first(node: &mut Node, now: Instant) -> Role {
         let mut role = Role::unattached(node, now);
-        if let Role::Unattached { election_at: Some(at), .. } = &mut role {
+        if let Role::Unattached {
+            election_at: Some(at),
+            ..
+        } = &mut role
+        {
             // The node finds a working leader with its first fetches, sooner than this. Without a leader there is no
             // reason to wait long.
             let more = node.rng.below(FIRST_ELECTION.as_millis() as u64);
@@ -75,8 +89,13 @@ impl Role {
     /// When `tick` is to be called next.
     pub(super) fn next_deadline(&self) -> Option<Instant> {
         match self {
-            Role::Unattached { election_at, ask_at } => earliest(*election_at, Some(*ask_at)),
-            Role::Prospective(candidacy) | Role::Candidate(candidacy) => Some(candidacy.next_deadline()),
+            Role::Unattached {
+                election_at,
+                ask_at,
+            } => earliest(*election_at, Some(*ask_at)),
+            Role::Prospective(candidacy) | Role::Candidate(candidacy) => {
+                Some(candidacy.next_deadline())
+            }
             Role::Leader(leadership) => leadership.next_deadline(),
             Role::Follower(following) => Some(following.next_deadline()),
             Role::Resigned { election_at } => Some(*election_at),
@@ -86,7 +105,11 @@ impl Role {
     /// Does everything that is due.
     pub(super) fn tick(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         match self {
-            Role::Unattached { election_at: Some(at), .. } | Role::Resigned { election_at: at }
+            Role::Unattached {
+                election_at: Some(at),
+                ..
+            }
+            | Role::Resigned { election_at: at }
                 if *at <= turn.now =>
             {
                 self.start_election_if_allowed(node, turn);
@@ -148,9 +171,17 @@ impl Role {
     }
 
     /// Applies the leader and epoch that a message names. True if the role changed.
-    pub(super) fn learn(&mut self, node: &mut Node, turn: &mut Turn<'_>, leader: i32, epoch: i32) -> bool {
+    pub(super) fn learn(
+        &mut self,
+        node: &mut Node,
+        turn: &mut Turn<'_>,
+        leader: i32,
+        epoch: i32,
+    ) -> bool {
         let epoch = LeaderEpoch(epoch);
-        let leader = (leader >= 0).then_some(BrokerId(leader)).filter(|id| *id != node.id);
+        let leader = (leader >= 0)
+            .then_some(BrokerId(leader))
+            .filter(|id| *id != node.id);
         if epoch < node.state.epoch {
             return false;
         }
@@ -191,7 +222,12 @@ impl Role {
     }
 
     /// Fetches from the leader of this epoch.
-    pub(super) fn follow_from_now(&mut self, node: &mut Node, turn: &mut Turn<'_>, leader: BrokerId) {
+    pub(super) fn follow_from_now(
+        &mut self,
+        node: &mut Node,
+        turn: &mut Turn<'_>,
+        leader: BrokerId,
+    ) {
         let following = Following::new(leader, turn.now, node.config.quorum_fetch_timeout());
         self.enter(node, Role::Follower(following));
         self.fetch(node, turn);
@@ -210,13 +246,19 @@ impl Role {
             return;
         }
         self.end_leadership(node, turn);
-        node.state = QuorumState { epoch, voted_for: None, ..node.state };
+        node.state = QuorumState {
+            epoch,
+            voted_for: None,
+            ..node.state
+        };
         node.persist(turn);
         // A higher epoch alone does not postpone this node's own election. Otherwise a candidate that can't win
         // would keep the others from starting one.
         let standing = match self {
             Role::Unattached { election_at, .. } => *election_at,
-            Role::Prospective(candidacy) | Role::Candidate(candidacy) => Some(candidacy.next_deadline()),
+            Role::Prospective(candidacy) | Role::Candidate(candidacy) => {
+                Some(candidacy.next_deadline())
+            }
             _ => None,
         };
         self.detach(node, turn.now);
@@ -244,7 +286,10 @@ impl Role {
     fn end_leadership(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         if node.is_leader() {
             // The role changes first, so that the responses do not name this node as leader.
-            let unattached = Role::Unattached { election_at: None, ask_at: Instant::default() };
+            let unattached = Role::Unattached {
+                election_at: None,
+                ask_at: Instant::default(),
+            };
             if let Role::Leader(leadership) = self.enter(node, unattached) {
                 leadership.end(node, turn);
             }
@@ -272,15 +317,25 @@ impl Role {
         turn: &mut Turn<'_>,
         records: &Bytes,
     ) -> Result<Offset, NotLeader> {
-        let Role::Leader(leadership) = self else { return Err(NotLeader) };
+        let Role::Leader(leadership) = self else {
+            return Err(NotLeader);
+        };
         let before = node.log.log_end_offset();
-        if node.log.append_as_leader(records, node.state.epoch, turn.date()).is_err() {
+        if node
+            .log
+            .append_as_leader(records, node.state.epoch, turn.date())
+            .is_err()
+        {
             self.resign(node, turn);
             return Err(NotLeader);
         }
-        let control = batches(records).next().is_some_and(|first| first.is_ok_and(|(h, _)| h.is_control()));
+        let control = batches(records)
+            .next()
+            .is_some_and(|first| first.is_ok_and(|(h, _)| h.is_control()));
         let end = node.log.log_end_offset();
-        if control && let ReadOutcome::Batches(appended) = node.log.read(before, end, usize::MAX, true) {
+        if control
+            && let ReadOutcome::Batches(appended) = node.log.read(before, end, usize::MAX, true)
+        {
             node.voters.appended(&appended);
         }
         node.submit_log_io(turn);
@@ -303,12 +358,17 @@ impl Role {
     /// Raises the leader's high watermark, and answers the requests that wait for it. A leader that the voters have
     /// removed resigns once the new set of voters is committed.
     pub(super) fn advance_high_watermark(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
-        let Role::Leader(leadership) = self else { return };
+        let Role::Leader(leadership) = self else {
+            return;
+        };
         if !leadership.advance_high_watermark(node) {
             return;
         }
         leadership.answer_committed_change(node, turn);
-        let left = node.voters.latest().is_some_and(|(offset, _)| offset < node.high_watermark);
+        let left = node
+            .voters
+            .latest()
+            .is_some_and(|(offset, _)| offset < node.high_watermark);
         if left && !node.is_voter() {
             return self.resign(node, turn);
         }

@@ -40,7 +40,10 @@ impl Role {
         token: ReplyToken,
         body: &FetchRequest,
     ) {
-        let metadata = body.topics.iter().find(|topic| topic.topic_id == TopicId::METADATA.0);
+        let metadata = body
+            .topics
+            .iter()
+            .find(|topic| topic.topic_id == TopicId::METADATA.0);
         let asked = metadata.and_then(|topic| topic.partitions.first());
         let whole = match asked {
             None => Some(ErrorCode::InvalidRequest),
@@ -50,22 +53,43 @@ impl Role {
             Some(_) => None,
         };
         let (Some(asked), None) = (asked, whole) else {
-            return node.reply(turn, token, FetchResponse::default().with_error_code(code_of(whole)));
+            return node.reply(
+                turn,
+                token,
+                FetchResponse::default().with_error_code(code_of(whole)),
+            );
         };
         let leadership = match self.leading_in(node, LeaderEpoch(asked.current_leader_epoch)) {
             Ok(leadership) => leadership,
             Err(error) => return node.reply(turn, token, refusal(node, error)),
         };
-        let (from, last_epoch) = (Offset(asked.fetch_offset), LeaderEpoch(asked.last_fetched_epoch));
+        let (from, last_epoch) = (
+            Offset(asked.fetch_offset),
+            LeaderEpoch(asked.last_fetched_epoch),
+        );
         let id = BrokerId(body.replica_state.replica_id.0);
-        let before = leadership.replicas.get(&id).and_then(|replica| replica.fetched_at);
+        let before = leadership
+            .replicas
+            .get(&id)
+            .and_then(|replica| replica.fetched_at);
         let replica = leadership.heard(turn.now, id, asked.replica_directory_id);
         if let Some(divergence) = divergence(node, last_epoch, from) {
-            return node.reply(turn, token, response(node, None, Some(divergence), Bytes::new()));
+            return node.reply(
+                turn,
+                token,
+                response(node, None, Some(divergence), Bytes::new()),
+            );
         }
         replica.fetched(turn.now, before, from, node.log.log_end_offset());
         let deadline = turn.now + Duration::from_millis(body.max_wait_ms.max(0) as u64);
-        leadership.parked.insert(token, ParkedFetch { replica: id, from, deadline });
+        leadership.parked.insert(
+            token,
+            ParkedFetch {
+                replica: id,
+                from,
+                deadline,
+            },
+        );
         self.advance_high_watermark(node, turn);
         if let Role::Leader(leadership) = self {
             leadership.answer_parked(node, turn);
@@ -78,19 +102,33 @@ impl Role {
         turn: &Turn<'_>,
         body: &FetchSnapshotRequest,
     ) -> FetchSnapshotResponse {
-        let whole = |error: ErrorCode| FetchSnapshotResponse::default().with_error_code(error.code());
-        let Some(asked) = body.topics.first().and_then(|topic| topic.partitions.first()) else {
+        let whole =
+            |error: ErrorCode| FetchSnapshotResponse::default().with_error_code(error.code());
+        let Some(asked) = body
+            .topics
+            .first()
+            .and_then(|topic| topic.partitions.first())
+        else {
             return whole(ErrorCode::InvalidRequest);
         };
         if node.is_other_cluster(body.cluster_id.as_ref()) {
             return whole(ErrorCode::InconsistentClusterId);
         }
         let id = &asked.snapshot_id;
-        let id = SnapshotId { end: Offset(id.end_offset), epoch: LeaderEpoch(id.epoch) };
-        let leading = self.leading_in(node, LeaderEpoch(asked.current_leader_epoch)).map(|_| ());
+        let id = SnapshotId {
+            end: Offset(id.end_offset),
+            epoch: LeaderEpoch(id.epoch),
+        };
+        let leading = self
+            .leading_in(node, LeaderEpoch(asked.current_leader_epoch))
+            .map(|_| ());
         let found = leading.and_then(|()| piece_of(node, id, asked.position, body.max_bytes));
         if let Role::Leader(leadership) = self {
-            leadership.heard(turn.now, BrokerId(body.replica_id.0), asked.replica_directory_id);
+            leadership.heard(
+                turn.now,
+                BrokerId(body.replica_id.0),
+                asked.replica_directory_id,
+            );
         }
         let current = fetch_snapshot_response::LeaderIdAndEpoch::default()
             .with_leader_id(node.leader_id())
@@ -105,8 +143,10 @@ impl Role {
             )
             .with_current_leader(current);
         if let Ok((size, bytes)) = found {
-            partition =
-                partition.with_size(size as i64).with_position(asked.position).with_unaligned_records(bytes);
+            partition = partition
+                .with_size(size as i64)
+                .with_position(asked.position)
+                .with_unaligned_records(bytes);
         }
         let topic = fetch_snapshot_response::TopicSnapshot::default()
             .with_name(topic_name())
@@ -116,11 +156,24 @@ impl Role {
 }
 
 /// The size of snapshot `id`, and its bytes from `position` on.
-fn piece_of(node: &Node, id: SnapshotId, position: i64, bytes_max: i32) -> Result<(usize, Bytes), ErrorCode> {
-    let bytes = &node.snapshots.named(id).ok_or(ErrorCode::SnapshotNotFound)?.bytes;
-    let at = usize::try_from(position).ok().filter(|at| *at < bytes.len());
+fn piece_of(
+    node: &Node,
+    id: SnapshotId,
+    position: i64,
+    bytes_max: i32,
+) -> Result<(usize, Bytes), ErrorCode> {
+    let bytes = &node
+        .snapshots
+        .named(id)
+        .ok_or(ErrorCode::SnapshotNotFound)?
+        .bytes;
+    let at = usize::try_from(position)
+        .ok()
+        .filter(|at| *at < bytes.len());
     let at = at.ok_or(ErrorCode::PositionOutOfRange)?;
-    let end = bytes.len().min(at.saturating_add(bytes_max.max(1) as usize));
+    let end = bytes
+        .len()
+        .min(at.saturating_add(bytes_max.max(1) as usize));
     Ok((bytes.len(), bytes.slice(at..end)))
 }
 
@@ -136,7 +189,10 @@ pub(super) fn answer_from_storage(
     let response = if !node.is_current(read) || !node.is_leader() {
         refusal(node, ErrorCode::NotLeaderOrFollower)
     } else {
-        match node.log.supply(chunks, read.from, end, FETCH_BYTES as usize, true) {
+        match node
+            .log
+            .supply(chunks, read.from, end, FETCH_BYTES as usize, true)
+        {
             Ok(bytes) => response(node, None, None, bytes),
             Err(_) => refusal(node, ErrorCode::CorruptMessage),
         }
@@ -150,7 +206,8 @@ impl Leadership {
         let (end, high_watermark) = (node.log.log_end_offset(), node.high_watermark);
         let is_due = |parked: &ParkedFetch| {
             let told = self.replicas.get(&parked.replica);
-            let news = parked.from < end || told.is_none_or(|replica| replica.told < high_watermark);
+            let news =
+                parked.from < end || told.is_none_or(|replica| replica.told < high_watermark);
             news || parked.deadline <= turn.now
         };
         let due: Vec<(ReplyToken, ParkedFetch)> = self
@@ -163,7 +220,9 @@ impl Leadership {
             self.parked.remove(&token);
             self.replicas.entry(replica).or_default().told = high_watermark;
             match node.log.read(from, end, FETCH_BYTES as usize, true) {
-                ReadOutcome::Batches(bytes) => node.reply(turn, token, response(node, None, None, bytes)),
+                ReadOutcome::Batches(bytes) => {
+                    node.reply(turn, token, response(node, None, None, bytes))
+                }
                 ReadOutcome::NeedsIo(op) => {
                     node.read_stored(turn, from, op, |read| IoFor::Fetch(token, read));
                 }
@@ -177,7 +236,8 @@ impl Leadership {
     /// Answers all requests that wait for this leader, because it leads no longer.
     pub(super) fn end(self, node: &Node, turn: &mut Turn<'_>) {
         for token in self.parked.into_keys() {
-            turn.fx.reply(token, refusal(node, ErrorCode::NotLeaderOrFollower));
+            turn.fx
+                .reply(token, refusal(node, ErrorCode::NotLeaderOrFollower));
         }
         if let Some(change) = self.change {
             change.fail(node, turn, ErrorCode::NotLeaderOrFollower);
@@ -188,7 +248,9 @@ impl Leadership {
 /// Where a follower's log diverges from this one; `None` if the two are the same up to offset `from`.
 fn divergence(node: &Node, last_epoch: LeaderEpoch, from: Offset) -> Option<Divergence> {
     let before_log = node.snapshots.start().is_some_and(|start| {
-        from < start.end || (from == start.end && last_epoch != start.epoch) || last_epoch < start.epoch
+        from < start.end
+            || (from == start.end && last_epoch != start.epoch)
+            || last_epoch < start.epoch
     });
     if before_log && let Some(snapshot) = node.snapshots.latest() {
         return Some(Divergence::Snapshot(snapshot.id));
@@ -196,9 +258,15 @@ fn divergence(node: &Node, last_epoch: LeaderEpoch, from: Offset) -> Option<Dive
     if from == Offset::ZERO {
         return None;
     }
-    let (epoch, end) =
-        node.log.end_offset_for_epoch(last_epoch).unwrap_or((LeaderEpoch::default(), Offset::ZERO));
-    let end = if mutated(Mutation::EpochEndOffByOne) { end.plus(1) } else { end };
+    let (epoch, end) = node
+        .log
+        .end_offset_for_epoch(last_epoch)
+        .unwrap_or((LeaderEpoch::default(), Offset::ZERO));
+    let end = if mutated(Mutation::EpochEndOffByOne) {
+        end.plus(1)
+    } else {
+        end
+    };
     (epoch != last_epoch || end < from).then_some(Divergence::Epoch(epoch, end))
 }
 
@@ -226,12 +294,15 @@ fn response(
         .with_records(Some(records));
     match divergence {
         Some(Divergence::Epoch(epoch, end)) => {
-            let diverging =
-                fetch_response::EpochEndOffset::default().with_epoch(epoch.0).with_end_offset(end.0);
+            let diverging = fetch_response::EpochEndOffset::default()
+                .with_epoch(epoch.0)
+                .with_end_offset(end.0);
             partition = partition.with_diverging_epoch(diverging);
         }
         Some(Divergence::Snapshot(id)) => {
-            let id = fetch_response::SnapshotId::default().with_end_offset(id.end.0).with_epoch(id.epoch.0);
+            let id = fetch_response::SnapshotId::default()
+                .with_end_offset(id.end.0)
+                .with_epoch(id.epoch.0);
             partition = partition.with_snapshot_id(id);
         }
         None => {}
@@ -244,7 +315,9 @@ fn response(
 
 impl Serve<FetchSnapshotRequest, Call<'_>, ()> for Quorum {
     fn serve(&mut self, request: FetchSnapshotRequest, mut call: Call<'_>) {
-        let response = self.role.on_fetch_snapshot(&self.node, &call.turn, &request);
+        let response = self
+            .role
+            .on_fetch_snapshot(&self.node, &call.turn, &request);
         self.node.reply(&mut call.turn, call.token, response);
     }
 }

@@ -57,14 +57,20 @@ impl Snapshot {
         voters: Option<Vec<Voter>>,
         values: Vec<Bytes>,
     ) -> Snapshot {
-        let mut head = vec![ControlRecord::SnapshotHeader { last_timestamp: timestamp }];
+        let mut head = vec![ControlRecord::SnapshotHeader {
+            last_timestamp: timestamp,
+        }];
         if let Some(voters) = &voters {
             head.push(ControlRecord::KraftVersion(1));
             head.push(ControlRecord::Voters(voters.clone()));
         }
         let mut bytes = BytesMut::from(control_batch(timestamp, &head).as_ref());
-        let empty =
-            || BatchBuilder::new(BatchOptions { leader_epoch: Some(id.epoch), ..BatchOptions::default() });
+        let empty = || {
+            BatchBuilder::new(BatchOptions {
+                leader_epoch: Some(id.epoch),
+                ..BatchOptions::default()
+            })
+        };
         let mut batch = empty();
         for value in values {
             if batch.size_in_bytes() > CHUNK_BYTES_MAX {
@@ -76,7 +82,11 @@ impl Snapshot {
             bytes.extend_from_slice(&batch.build());
         }
         bytes.extend_from_slice(&control_batch(timestamp, &[ControlRecord::SnapshotFooter]));
-        Snapshot { id, bytes: bytes.freeze(), voters }
+        Snapshot {
+            id,
+            bytes: bytes.freeze(),
+            voters,
+        }
     }
 
     /// Reads a snapshot from bytes of storage or another node; `None` if it is not complete.
@@ -130,7 +140,9 @@ pub(super) fn read_row(bytes: &[u8]) -> Result<(SnapshotId, i64, SnapshotId), Ma
     let mut r = Reader::new(bytes);
     let is_intact = match r.i16()? {
         0 => true,
-        1 => bytes.split_last_chunk().is_some_and(|(row, sum)| crc32c(row).to_be_bytes() == *sum),
+        1 => bytes
+            .split_last_chunk()
+            .is_some_and(|(row, sum)| crc32c(row).to_be_bytes() == *sum),
         _ => false,
     };
     if !is_intact {
@@ -138,7 +150,10 @@ pub(super) fn read_row(bytes: &[u8]) -> Result<(SnapshotId, i64, SnapshotId), Ma
     }
     let id = |r: &mut Reader<'_>| -> Result<SnapshotId, Malformed> {
         let end = Offset(r.i64()?);
-        Ok(SnapshotId { end, epoch: LeaderEpoch(r.i32()?) })
+        Ok(SnapshotId {
+            end,
+            epoch: LeaderEpoch(r.i32()?),
+        })
     };
     let first = id(&mut r)?;
     let size = r.i64()?;
@@ -151,8 +166,15 @@ mod tests {
 
     #[test]
     fn a_snapshot_is_read_as_it_was_made_and_refused_when_it_is_not_whole() {
-        let id = SnapshotId { epoch: LeaderEpoch(2), end: Offset(9) };
-        let voters = Some(vec![Voter { id: 1.into(), directory: Default::default(), endpoint: None }]);
+        let id = SnapshotId {
+            epoch: LeaderEpoch(2),
+            end: Offset(9),
+        };
+        let voters = Some(vec![Voter {
+            id: 1.into(),
+            directory: Default::default(),
+            endpoint: None,
+        }]);
         let values: Vec<Bytes> = (0..20).map(|n| Bytes::from(vec![n; 10_000])).collect();
         let snapshot = Snapshot::new(id, 5, voters.clone(), values);
         let read = Snapshot::read(id, snapshot.bytes.clone()).unwrap();
@@ -160,7 +182,10 @@ mod tests {
         let size = snapshot.bytes.len();
         assert!(size > 200_000);
         for cut in [0, 1, 100, size / 2, size - 1] {
-            assert!(Snapshot::read(id, snapshot.bytes.slice(..cut)).is_none(), "{cut}");
+            assert!(
+                Snapshot::read(id, snapshot.bytes.slice(..cut)).is_none(),
+                "{cut}"
+            );
         }
         let mut twice = snapshot.bytes.to_vec();
         twice.extend_from_slice(&snapshot.bytes);
@@ -169,7 +194,13 @@ mod tests {
 
     #[test]
     fn a_row_is_read_as_it_was_written() {
-        let (id, start) = (SnapshotId { epoch: 3.into(), end: 70.into() }, SnapshotId::default());
+        let (id, start) = (
+            SnapshotId {
+                epoch: 3.into(),
+                end: 70.into(),
+            },
+            SnapshotId::default(),
+        );
         assert_eq!(read_row(&row(id, 12, start)), Ok((id, 12, start)));
         assert_eq!(row(id, 12, start).len(), 38);
         let version_0 = [&[0, 0], &row(id, 12, start)[2..34]].concat();

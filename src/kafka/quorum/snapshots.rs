@@ -75,7 +75,9 @@ impl Snapshots {
             next_base: Offset::ZERO,
             writing: None,
             bytes_since: 0,
-            bytes_max: config.metadata_max_record_bytes_between_snapshots().unsigned_abs(),
+            bytes_max: config
+                .metadata_max_record_bytes_between_snapshots()
+                .unsigned_abs(),
             interval: config.metadata_max_snapshot_interval(),
             made_at: now,
             retry_at: None,
@@ -83,9 +85,15 @@ impl Snapshots {
     }
 
     /// Opens the snapshots that storage holds; `None` if the one in force is damaged.
-    pub(super) fn open(config: &BrokerConfig, now: Instant, recovered: RecoveredLog) -> Option<Snapshots> {
+    pub(super) fn open(
+        config: &BrokerConfig,
+        now: Instant,
+        recovered: RecoveredLog,
+    ) -> Option<Snapshots> {
         let mut snapshots = Snapshots::none(config, now);
-        let Some(row) = recovered.rows.last() else { return Some(snapshots) };
+        let Some(row) = recovered.rows.last() else {
+            return Some(snapshots);
+        };
         let mut bytes = BytesMut::new();
         for chunk in recovered.tail.iter().filter(|chunk| chunk.base >= row.base) {
             if chunk.base == row.base.plus(bytes.len() as i64) {
@@ -93,7 +101,9 @@ impl Snapshots {
             }
         }
         let found = read_row(&row.bytes).ok().and_then(|(id, size, start)| {
-            let size = usize::try_from(size).ok().filter(|size| *size <= bytes.len())?;
+            let size = usize::try_from(size)
+                .ok()
+                .filter(|size| *size <= bytes.len())?;
             Some((Snapshot::read(id, bytes.freeze().slice(..size))?, start))
         });
         let (snapshot, start) = found?;
@@ -106,8 +116,10 @@ impl Snapshots {
 
     /// True if the log continues the snapshot that was opened, or begins at offset 0 without one.
     pub(super) fn fit(&self, log: &PartitionLog) -> bool {
-        let (start, id) =
-            (self.start.unwrap_or_default(), self.latest().map(|found| found.id).unwrap_or_default());
+        let (start, id) = (
+            self.start.unwrap_or_default(),
+            self.latest().map(|found| found.id).unwrap_or_default(),
+        );
         // A fetched snapshot replaces the whole log. The node's own was made from records that the log still has.
         let has_records = start.end < id.end
             && start.epoch <= id.epoch
@@ -119,13 +131,26 @@ impl Snapshots {
     /// Deletes the older snapshots that opening found.
     pub(super) fn delete_outdated(&self, turn: &mut Turn<'_>, ios: &mut Ios) {
         if let Some(before) = self.outdated_before {
-            ios.submit(turn, IoFor::Snapshots, IoOp::DeleteBefore { log: LogId::SNAPSHOTS, before });
+            ios.submit(
+                turn,
+                IoFor::Snapshots,
+                IoOp::DeleteBefore {
+                    log: LogId::SNAPSHOTS,
+                    before,
+                },
+            );
         }
     }
 
     /// Deletes the stored snapshots, of which none is in use.
     pub(super) fn delete_stored(&self, turn: &mut Turn<'_>, ios: &mut Ios) {
-        ios.submit(turn, IoFor::Snapshots, IoOp::DeleteLog { log: LogId::SNAPSHOTS });
+        ios.submit(
+            turn,
+            IoFor::Snapshots,
+            IoOp::DeleteLog {
+                log: LogId::SNAPSHOTS,
+            },
+        );
     }
 
     /// The snapshot in force.
@@ -165,19 +190,27 @@ impl Snapshots {
 
     /// When the next snapshot is due; `None` without new records, or while a snapshot is being written.
     pub(super) fn due_at(&self, replayed: Offset) -> Option<Instant> {
-        let end = self.latest().map_or(Offset::ZERO, |snapshot| snapshot.id.end);
+        let end = self
+            .latest()
+            .map_or(Offset::ZERO, |snapshot| snapshot.id.end);
         if self.writing.is_some() || self.bytes_since == 0 || replayed <= end {
             return None;
         }
         let by_time = (!self.interval.is_zero()).then(|| self.made_at + self.interval);
-        let at = if self.bytes_since >= self.bytes_max { Some(self.made_at) } else { by_time }?;
+        let at = if self.bytes_since >= self.bytes_max {
+            Some(self.made_at)
+        } else {
+            by_time
+        }?;
         Some(at.max(self.retry_at.unwrap_or(at)))
     }
 
     /// Writes this node's own snapshot.
     pub(super) fn write(&mut self, turn: &mut Turn<'_>, ios: &mut Ios, snapshot: Snapshot) {
         // The log keeps the records since the previous snapshot, so that a node that is a little behind needs no snapshot.
-        let start = self.latest().map_or(SnapshotId::default(), |before| before.id);
+        let start = self
+            .latest()
+            .map_or(SnapshotId::default(), |before| before.id);
         self.bytes_since = 0;
         self.begin_writing(turn, ios, snapshot, start, false);
     }
@@ -198,9 +231,22 @@ impl Snapshots {
     ) {
         let base = self.next_base;
         // Removes an incomplete snapshot, and makes the storage accept writes again after a failure.
-        let cut = IoOp::Truncate { log: LogId::SNAPSHOTS, to: base, keep: None, rows: Vec::new() };
+        let cut = IoOp::Truncate {
+            log: LogId::SNAPSHOTS,
+            to: base,
+            keep: None,
+            rows: Vec::new(),
+        };
         let io = ios.submit(turn, IoFor::Snapshots, cut);
-        self.writing = Some(Writing { snapshot, base, start, written: 0, counts: false, io, fetched });
+        self.writing = Some(Writing {
+            snapshot,
+            base,
+            start,
+            written: 0,
+            counts: false,
+            io,
+            fetched,
+        });
     }
 
     /// Handles the end of an operation on the snapshots, and continues the write in progress. `None` until that write
@@ -215,12 +261,17 @@ impl Snapshots {
         // A failed deletion of an old snapshot needs no retry: the next snapshot deletes it, too.
         let mut writing = self.writing.take_if(|writing| writing.io == io)?;
         if let IoResult::Failed(error) = result {
-            turn.fx.event_because(error.coded(), |reason| ClusterEvent::StorageFailed { reason });
+            turn.fx
+                .event_because(error.coded(), |reason| ClusterEvent::StorageFailed {
+                    reason,
+                });
             self.retry_at = Some(turn.now + STORAGE_RETRY);
             if !writing.fetched {
                 self.bytes_since = self.bytes_max;
             }
-            return Some(Written::Failed { fetched: writing.fetched });
+            return Some(Written::Failed {
+                fetched: writing.fetched,
+            });
         }
         if writing.counts {
             self.put_in_force(turn, ios, writing);
@@ -233,7 +284,13 @@ impl Snapshots {
     }
 
     fn put_in_force(&mut self, turn: &mut Turn<'_>, ios: &mut Ios, writing: Writing) {
-        let Writing { snapshot, base, start, fetched, .. } = writing;
+        let Writing {
+            snapshot,
+            base,
+            start,
+            fetched,
+            ..
+        } = writing;
         let (id, bytes) = (snapshot.id, snapshot.bytes.len());
         self.next_base = base.plus(bytes as i64);
         self.start = Some(start).filter(|start| start.end > Offset::ZERO);
@@ -243,10 +300,18 @@ impl Snapshots {
         if self.kept.len() > 2 {
             self.kept.pop_front();
         }
-        let delete = IoOp::DeleteBefore { log: LogId::SNAPSHOTS, before: base };
+        let delete = IoOp::DeleteBefore {
+            log: LogId::SNAPSHOTS,
+            before: base,
+        };
         ios.submit(turn, IoFor::Snapshots, delete);
         let (end, epoch, bytes) = (id.end, id.epoch, bytes as u64);
-        turn.fx.event(ClusterEvent::MetadataSnapshot { end, epoch, bytes, fetched });
+        turn.fx.event(ClusterEvent::MetadataSnapshot {
+            end,
+            epoch,
+            bytes,
+            fetched,
+        });
     }
 }
 
@@ -260,13 +325,23 @@ impl Writing {
         while self.written < slice_end {
             let to = slice_end.min(self.written + CHUNK_BYTES_MAX);
             let bytes = self.snapshot.bytes.slice(self.written..to);
-            chunks.push(Chunk { base: self.base.plus(self.written as i64), bytes });
+            chunks.push(Chunk {
+                base: self.base.plus(self.written as i64),
+                bytes,
+            });
             self.written = to;
         }
-        let row = self
-            .counts
-            .then(|| SegmentRow { base: self.base, bytes: row(self.snapshot.id, size as i64, self.start) });
+        let row = self.counts.then(|| SegmentRow {
+            base: self.base,
+            bytes: row(self.snapshot.id, size as i64, self.start),
+        });
         let rows = row.into_iter().collect();
-        IoOp::Append { log: LogId::SNAPSHOTS, chunks, rows, flush: self.counts, claim: Claim::Whole }
+        IoOp::Append {
+            log: LogId::SNAPSHOTS,
+            chunks,
+            rows,
+            flush: self.counts,
+            claim: Claim::Whole,
+        }
     }
 }

@@ -41,12 +41,17 @@ impl Starting for Quorum {
             && node.voters.others(node.id).into_iter().all(is_connected);
 
         match role {
-            Role::Unattached { election_at: Some(_), .. } if may_stand => role.start_election(node, turn),
+            Role::Unattached {
+                election_at: Some(_),
+                ..
+            } if may_stand => role.start_election(node, turn),
             Role::Unattached { .. } if node.voters.to_ask(node.id).contains(&peer) => {
                 ask_for_leader(node, turn, peer);
             }
             // The other voters keep their pauses, which end at different times.
-            Role::Prospective(candidacy) if node.is_lowest_voter() => candidacy.ask_now(peer, turn.now),
+            Role::Prospective(candidacy) if node.is_lowest_voter() => {
+                candidacy.ask_now(peer, turn.now)
+            }
             Role::Candidate(candidacy) => candidacy.ask_now(peer, turn.now),
             Role::Leader(leadership) => leadership.begin_now(peer, turn.now),
             _ => {}

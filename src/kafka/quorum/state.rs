@@ -45,7 +45,11 @@ impl QuorumState {
                 1 => r.uuid()?,
                 _ => return Err(Malformed),
             };
-            Ok(QuorumState { epoch, voted_for: (vote >= 0).then_some(BrokerId(vote)), directory })
+            Ok(QuorumState {
+                epoch,
+                voted_for: (vote >= 0).then_some(BrokerId(vote)),
+                directory,
+            })
         };
         read(Reader::new(bytes)).ok()
     }
@@ -58,7 +62,11 @@ mod tests {
     #[test]
     fn what_was_written_is_read_back() {
         for voted_for in [None, Some(BrokerId(3))] {
-            let state = QuorumState { epoch: LeaderEpoch(7), voted_for, directory: Uuid::from_u128(5) };
+            let state = QuorumState {
+                epoch: LeaderEpoch(7),
+                voted_for,
+                directory: Uuid::from_u128(5),
+            };
             assert_eq!(QuorumState::decode(&state.encode()), Some(state));
         }
         assert_eq!(QuorumState::decode(b"short"), None);
@@ -66,8 +74,14 @@ mod tests {
 
     #[test]
     fn what_was_written_before_there_were_directories_is_read() {
-        let state =
-            QuorumState { epoch: LeaderEpoch(7), voted_for: Some(BrokerId(3)), directory: Uuid::nil() };
-        assert_eq!(QuorumState::decode(&[0, 0, 0, 0, 0, 7, 0, 0, 0, 3]), Some(state));
+        let state = QuorumState {
+            epoch: LeaderEpoch(7),
+            voted_for: Some(BrokerId(3)),
+            directory: Uuid::nil(),
+        };
+        assert_eq!(
+            QuorumState::decode(&[0, 0, 0, 0, 0, 7, 0, 0, 0, 3]),
+            Some(state)
+        );
     }
 }

@@ -36,25 +36,38 @@ impl Stored {
     /// If the metadata is damaged, and no other node can have a copy.
     pub(super) fn take(turn: &mut Turn<'_>, config: &BrokerConfig, opened: &mut Opened) -> Stored {
         let state = opened.meta.remove(QUORUM_STATE_KEY);
-        let mut state = state.and_then(|bytes| QuorumState::decode(&bytes)).unwrap_or_default();
-        let snapshots = opened.logs.remove(&LogId::SNAPSHOTS).unwrap_or_default().into_stored();
+        let mut state = state
+            .and_then(|bytes| QuorumState::decode(&bytes))
+            .unwrap_or_default();
+        let snapshots = opened
+            .logs
+            .remove(&LogId::SNAPSHOTS)
+            .unwrap_or_default()
+            .into_stored();
         let snapshots = Snapshots::open(config, turn.now, snapshots);
         let mut opening = opened.logs.remove(&LogId::METADATA).unwrap_or_default();
         opening.scan(LogId::METADATA, Vec::new(), turn.date());
         let latest = snapshots.as_ref().and_then(Snapshots::latest);
         let mut voters = Voters::read(&config.voters, &opening.control_batches(), latest);
         let is_whole = !opening.has_fault() || opening.is_torn();
-        let (log, ops, reports) = PartitionLog::recover(LogId::METADATA, log_config(), opening, turn.date());
+        let (log, ops, reports) =
+            PartitionLog::recover(LogId::METADATA, log_config(), opening, turn.date());
         voters.truncate(log.log_end_offset());
 
         let is_alone = voters.to_ask(config.node_id).is_empty();
         let is_empty = log.log_end_offset() == Offset::ZERO && latest.is_none();
         // Partitions are created by committed records.
         let is_missing = is_empty && !opened.logs.is_empty();
-        let Some(snapshots) = snapshots.filter(|found| is_whole && !is_missing && found.fit(&log)) else {
-            assert!(!is_alone, "the metadata is damaged, and stays as it is. Salvage saves what is readable");
-            let why =
-                coded!("metadataDamaged", "its metadata is damaged, so it fetches it from the other brokers");
+        let Some(snapshots) = snapshots.filter(|found| is_whole && !is_missing && found.fit(&log))
+        else {
+            assert!(
+                !is_alone,
+                "the metadata is damaged, and stays as it is. Salvage saves what is readable"
+            );
+            let why = coded!(
+                "metadataDamaged",
+                "its metadata is damaged, so it fetches it from the other brokers"
+            );
             report(turn, Offset::ZERO, 0, why);
             return Stored::damaged(config, turn.now, state);
         };
@@ -62,28 +75,48 @@ impl Stored {
             report(turn, fault.end, fault.bytes_cut, fault.reason.coded());
         }
         if is_empty && config.has_run && !is_alone {
-            let why =
-                coded!("storageEmpty", "its storage is empty, so it fetches its data from the other brokers");
+            let why = coded!(
+                "storageEmpty",
+                "its storage is empty, so it fetches its data from the other brokers"
+            );
             report(turn, Offset::ZERO, 0, why);
         }
-        let epoch = log.latest_epoch().max(snapshots.latest().map(|snapshot| snapshot.id.epoch));
+        let epoch = log
+            .latest_epoch()
+            .max(snapshots.latest().map(|snapshot| snapshot.id.epoch));
         if let Some(epoch) = epoch.filter(|epoch| *epoch > state.epoch) {
             // The state is lost, and with it the vote. With a new directory id the node can't vote twice.
-            state = QuorumState { epoch, ..QuorumState::default() };
+            state = QuorumState {
+                epoch,
+                ..QuorumState::default()
+            };
         }
         if voters.ids().eq([config.node_id]) && is_alone {
             // No leader could make it a voter again.
-            state.directory =
-                voters.directory(config.node_id).filter(|id| !id.is_nil()).unwrap_or(state.directory);
+            state.directory = voters
+                .directory(config.node_id)
+                .filter(|id| !id.is_nil())
+                .unwrap_or(state.directory);
         }
-        Stored { state, snapshots, log, ops, voters, is_damaged: false }
+        Stored {
+            state,
+            snapshots,
+            log,
+            ops,
+            voters,
+            is_damaged: false,
+        }
     }
 
     fn damaged(config: &BrokerConfig, now: Instant, state: QuorumState) -> Stored {
-        let (log, ops, _) = PartitionLog::recover(LogId::METADATA, log_config(), LogOpening::default(), now);
+        let (log, ops, _) =
+            PartitionLog::recover(LogId::METADATA, log_config(), LogOpening::default(), now);
         Stored {
             // Under its directory id it has confirmed records that it no longer has.
-            state: QuorumState { directory: Uuid::nil(), ..state },
+            state: QuorumState {
+                directory: Uuid::nil(),
+                ..state
+            },
             snapshots: Snapshots::none(config, now),
             log,
             ops,
@@ -109,11 +142,12 @@ fn log_config() -> LogConfig {
 
 fn report(turn: &mut Turn<'_>, end: Offset, bytes_cut: u64, why: Coded) {
     let (topic, partition) = (TopicName::from(METADATA_TOPIC), PartitionIndex(0));
-    turn.fx.event_because(why, |reason| ClusterEvent::LogRecovered {
-        topic,
-        partition,
-        end,
-        bytes_cut,
-        reason,
-    });
+    turn.fx
+        .event_because(why, |reason| ClusterEvent::LogRecovered {
+            topic,
+            partition,
+            end,
+            bytes_cut,
+            reason,
+        });
 }

@@ -6,7 +6,9 @@
 use bytes::{Bytes, BytesMut};
 
 use tabmq_base::types::{LeaderEpoch, Offset};
-use tabmq_protocol::messages::{self, FetchSnapshotRequest, fetch_snapshot_request, fetch_snapshot_response};
+use tabmq_protocol::messages::{
+    self, FetchSnapshotRequest, fetch_snapshot_request, fetch_snapshot_response,
+};
 
 use super::node::Node;
 use super::snapshot::SNAPSHOT_BYTES_MAX;
@@ -22,7 +24,10 @@ pub(super) struct Transfer {
 impl Transfer {
     /// Nothing of snapshot `id` is here yet.
     pub(super) fn new(id: SnapshotId) -> Transfer {
-        Transfer { id, bytes: BytesMut::new() }
+        Transfer {
+            id,
+            bytes: BytesMut::new(),
+        }
     }
 
     /// Asks for the next piece.
@@ -47,10 +52,17 @@ impl Transfer {
     }
 
     /// True if a response has the piece that comes next.
-    pub(super) fn is_continued_by(&self, piece: &fetch_snapshot_response::PartitionSnapshot) -> bool {
+    pub(super) fn is_continued_by(
+        &self,
+        piece: &fetch_snapshot_response::PartitionSnapshot,
+    ) -> bool {
         let id = &piece.snapshot_id;
         piece.error_code == 0
-            && self.id == SnapshotId { end: Offset(id.end_offset), epoch: LeaderEpoch(id.epoch) }
+            && self.id
+                == SnapshotId {
+                    end: Offset(id.end_offset),
+                    epoch: LeaderEpoch(id.epoch),
+                }
             && usize::try_from(piece.position) == Ok(self.bytes.len())
             && !piece.unaligned_records.is_empty()
             && (1..=SNAPSHOT_BYTES_MAX as i64).contains(&piece.size)

@@ -24,26 +24,49 @@ pub(super) struct Voters {
 
 impl Voters {
     /// Reads the sets from a snapshot and from the log's control batches after it.
-    pub(super) fn read(configured: &[BrokerId], control: &[Bytes], snapshot: Option<&Snapshot>) -> Voters {
+    pub(super) fn read(
+        configured: &[BrokerId],
+        control: &[Bytes],
+        snapshot: Option<&Snapshot>,
+    ) -> Voters {
         let configured = configured.iter().copied().collect();
-        let mut voters = Voters { configured, sets: Vec::new(), in_force: SortedMap::new() };
+        let mut voters = Voters {
+            configured,
+            sets: Vec::new(),
+            in_force: SortedMap::new(),
+        };
         let start = snapshot.map_or(Offset::ZERO, |snapshot| snapshot.id.end);
         voters.begin_at(start, snapshot.and_then(|snapshot| snapshot.voters.clone()));
-        voters.sets.extend(control.iter().flat_map(named_in).filter(|(offset, _)| *offset >= start));
+        voters.sets.extend(
+            control
+                .iter()
+                .flat_map(named_in)
+                .filter(|(offset, _)| *offset >= start),
+        );
         voters.put_in_force();
         voters
     }
 
     fn put_in_force(&mut self) {
         self.in_force = match self.sets.last() {
-            Some((_, voters)) => voters.iter().map(|voter| (voter.id, voter.directory)).collect(),
-            None => self.configured.iter().map(|id| (*id, Uuid::nil())).collect(),
+            Some((_, voters)) => voters
+                .iter()
+                .map(|voter| (voter.id, voter.directory))
+                .collect(),
+            None => self
+                .configured
+                .iter()
+                .map(|id| (*id, Uuid::nil()))
+                .collect(),
         };
     }
 
     /// Starts again with the voters of a snapshot that ends at `start`.
     pub(super) fn begin_at(&mut self, start: Offset, voters: Option<Vec<Voter>>) {
-        self.sets = voters.map(|voters| (start.plus(-1), voters)).into_iter().collect();
+        self.sets = voters
+            .map(|voters| (start.plus(-1), voters))
+            .into_iter()
+            .collect();
         self.put_in_force();
     }
 
@@ -69,25 +92,41 @@ impl Voters {
 
     /// Removes the sets that are older than the one in force at `start`.
     pub(super) fn trim(&mut self, start: Offset) {
-        let gone = self.sets.iter().take_while(|(offset, _)| *offset < start).count().saturating_sub(1);
+        let gone = self
+            .sets
+            .iter()
+            .take_while(|(offset, _)| *offset < start)
+            .count()
+            .saturating_sub(1);
         self.sets.drain(..gone);
     }
 
     /// The voters in force before offset `end`; `None` while they are the configuration's.
     pub(super) fn at(&self, end: Offset) -> Option<&[Voter]> {
-        self.sets.iter().rev().find(|(offset, _)| *offset < end).map(|(_, voters)| voters.as_slice())
+        self.sets
+            .iter()
+            .rev()
+            .find(|(offset, _)| *offset < end)
+            .map(|(_, voters)| voters.as_slice())
     }
 
     /// True if the previous set has this voter and the newest set has no voter with its id.
     pub(super) fn leaves_out(&self, id: BrokerId, directory: Uuid) -> bool {
         let mut newest_first = self.sets.iter().rev().map(|(_, voters)| voters);
-        let is_named = newest_first.next().is_some_and(|last| last.iter().any(|voter| voter.id == id));
-        !is_named && newest_first.next().is_some_and(|before| find(before, id, directory).is_some())
+        let is_named = newest_first
+            .next()
+            .is_some_and(|last| last.iter().any(|voter| voter.id == id));
+        !is_named
+            && newest_first
+                .next()
+                .is_some_and(|before| find(before, id, directory).is_some())
     }
 
     /// The newest set of voters, and the offset of its record.
     pub(super) fn latest(&self) -> Option<(Offset, &[Voter])> {
-        self.sets.last().map(|(offset, voters)| (*offset, voters.as_slice()))
+        self.sets
+            .last()
+            .map(|(offset, voters)| (*offset, voters.as_slice()))
     }
 
     /// The voters in force.
@@ -126,7 +165,11 @@ impl Voters {
         }
         let unknown = |id: &BrokerId| match *id == own.id {
             true => own.clone(),
-            false => Voter { id: *id, directory: Uuid::nil(), endpoint: None },
+            false => Voter {
+                id: *id,
+                directory: Uuid::nil(),
+                endpoint: None,
+            },
         };
         self.configured.iter().map(unknown).collect()
     }
@@ -135,15 +178,19 @@ impl Voters {
 /// The voter `id` with this directory id. A nil id on either side matches any.
 pub(super) fn find(voters: &[Voter], id: BrokerId, directory: Uuid) -> Option<&Voter> {
     let same = |voter: &&Voter| {
-        voter.id == id && (voter.directory == directory || voter.directory.is_nil() || directory.is_nil())
+        voter.id == id
+            && (voter.directory == directory || voter.directory.is_nil() || directory.is_nil())
     };
     voters.iter().find(same)
 }
 
 /// The sets of voters in `bytes`, with the offsets of their records.
 fn named_in(bytes: &Bytes) -> Vec<(Offset, Vec<Voter>)> {
-    let control = batches(bytes).map_while(Result::ok).filter(|(header, _)| header.is_control());
-    let records = control.flat_map(|(_, range)| read_control(&bytes.slice(range)).unwrap_or_default());
+    let control = batches(bytes)
+        .map_while(Result::ok)
+        .filter(|(header, _)| header.is_control());
+    let records =
+        control.flat_map(|(_, range)| read_control(&bytes.slice(range)).unwrap_or_default());
     let voters = records.filter_map(|(offset, record)| match record {
         ControlRecord::Voters(voters) => Some((offset, voters)),
         _ => None,

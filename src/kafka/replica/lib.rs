@@ -28,6 +28,8 @@ pub use maintenance::checkpoint::HIGH_WATERMARK_CHECKPOINT_KEY;
 pub use maintenance::trimming::{LedLog, Trim};
 pub use manager::{ReplicaManager, StaleTransactions, Trimming};
 pub use reads::describe::Space;
-pub use state::spec::{LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
+pub use state::spec::{
+    LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange,
+};
 pub use state::status::{Glance, ReplicaStatus};
 pub use writes::transactions::{Unverified, Verified};

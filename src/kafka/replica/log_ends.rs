@@ -6,7 +6,9 @@ use tabmq_protocol::messages::offset_for_leader_epoch_request::OffsetForLeaderPa
 use tabmq_protocol::messages::offset_for_leader_epoch_response::{
     EpochEndOffset, OffsetForLeaderTopicResult,
 };
-use tabmq_protocol::messages::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse, TopicName};
+use tabmq_protocol::messages::{
+    OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse, TopicName,
+};
 
 use super::ReplicaManager;
 
@@ -16,7 +18,10 @@ impl ReplicaManager {
     #[doc(hidden)]
     pub fn log_ends(&self, request: &OffsetForLeaderEpochRequest) -> OffsetForLeaderEpochResponse {
         let topics = request.topics.iter().map(|topic| {
-            let ends = topic.partitions.iter().map(|asked| self.log_end(&topic.topic, asked));
+            let ends = topic
+                .partitions
+                .iter()
+                .map(|asked| self.log_end(&topic.topic, asked));
             OffsetForLeaderTopicResult::default()
                 .with_topic(topic.topic.clone())
                 .with_partitions(ends.collect())
@@ -29,15 +34,22 @@ impl ReplicaManager {
         let log = self.replicas.directory.named(topic, asked.partition).ok();
         let partition = log.and_then(|log| self.replicas.partitions.get(&log));
         // In another epoch the log may still change.
-        let Some(partition) = partition.filter(|found| found.leader_epoch.0 == asked.current_leader_epoch)
+        let Some(partition) =
+            partition.filter(|found| found.leader_epoch.0 == asked.current_leader_epoch)
         else {
             return answer.with_error_code(ErrorCode::UnknownLeaderEpoch.code());
         };
         let end = partition.log.durable_end_offset();
-        let epoch = partition.log.epoch_at(end.plus(-1)).filter(|_| end > partition.log.log_start_offset());
+        let epoch = partition
+            .log
+            .epoch_at(end.plus(-1))
+            .filter(|_| end > partition.log.log_start_offset());
         let fault = match partition.damage.first_offset {
             Some(_) => Some(ErrorCode::CorruptMessage),
-            None => partition.damage.has_lost_end.then_some(ErrorCode::KafkaStorageError),
+            None => partition
+                .damage
+                .has_lost_end
+                .then_some(ErrorCode::KafkaStorageError),
         };
         answer
             .with_error_code(code_of(fault))

@@ -19,8 +19,9 @@ use tabmq_log::io::{IoId, IoResult};
 use tabmq_log::{Opened, PartitionLog};
 use tabmq_protocol::compression::Meter;
 use tabmq_protocol::messages::{
-    AlterReplicaLogDirsRequest, DeleteRecordsRequest, DescribeLogDirsRequest, DescribeProducersRequest,
-    FetchRequest, ListOffsetsRequest, OffsetForLeaderEpochRequest, ProduceRequest, WriteTxnMarkersRequest,
+    AlterReplicaLogDirsRequest, DeleteRecordsRequest, DescribeLogDirsRequest,
+    DescribeProducersRequest, FetchRequest, ListOffsetsRequest, OffsetForLeaderEpochRequest,
+    ProduceRequest, WriteTxnMarkersRequest,
 };
 use tabmq_protocol::{ErrorCode, Serve};
 
@@ -39,7 +40,9 @@ use super::reads::list_offsets::{self, Lookups};
 use super::reads::local::LocalReads;
 use super::state::partition::Concerns;
 use super::state::replicas::{Chore, IoFor, Replicas};
-use super::state::spec::{LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
+use super::state::spec::{
+    LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange,
+};
 use super::state::status::{Glance, ReplicaStatus};
 use super::writes::intake::{self, Intake};
 use super::writes::markers::{self, Markers};
@@ -102,9 +105,16 @@ impl ReplicaManager {
             found.note_stored(manager.checkpoint.high_watermark(id));
             manager.stored.recover(replicas, turn, id, found);
         }
-        replicas.chores.set(Chore::CheckIsrs, turn.now + replicas.isr_check_interval());
-        replicas.chores.set(Chore::Retention, turn.now + config.log_retention_check_interval());
-        replicas.chores.set(Chore::Clean, turn.now + config.log_cleaner_backoff());
+        replicas
+            .chores
+            .set(Chore::CheckIsrs, turn.now + replicas.isr_check_interval());
+        replicas.chores.set(
+            Chore::Retention,
+            turn.now + config.log_retention_check_interval(),
+        );
+        replicas
+            .chores
+            .set(Chore::Clean, turn.now + config.log_cleaner_backoff());
         manager
     }
 
@@ -175,7 +185,9 @@ impl ReplicaManager {
     fn assign(&mut self, turn: &mut Turn<'_>, spec: &PartitionSpec) {
         let id = spec.log_id();
         if !self.replicas.partitions.contains_key(&id) {
-            let mut partition = self.stored.open(turn, spec, self.checkpoint.high_watermark(id));
+            let mut partition = self
+                .stored
+                .open(turn, spec, self.checkpoint.high_watermark(id));
             partition.damage.has_lost_end |= self.has_lost_storage;
             if self.has_lost_storage {
                 damage::storage_was_lost(spec, turn);
@@ -183,11 +195,14 @@ impl ReplicaManager {
             }
             self.replicas.partitions.insert(id, partition);
         }
-        let Some(transition) = self.replicas.assign(turn, spec) else { return };
+        let Some(transition) = self.replicas.assign(turn, spec) else {
+            return;
+        };
         if transition.changed {
             self.followers.follow(id, transition.follows);
         }
-        self.repairs.update(&mut self.replicas, turn, id, transition.changed);
+        self.repairs
+            .update(&mut self.replicas, turn, id, transition.changed);
         isr_checks::maybe_expand_by_any(&mut self.replicas, turn.now, id);
     }
 
@@ -275,7 +290,8 @@ impl ReplicaManager {
         result: PeerResult,
     ) {
         self.repairs.answered(&mut self.replicas, turn, id, &result);
-        self.followers.answered(&mut self.replicas, turn, (id, from), result);
+        self.followers
+            .answered(&mut self.replicas, turn, (id, from), result);
         self.finish(turn);
     }
 
@@ -322,7 +338,10 @@ impl ReplicaManager {
                 }
                 _ => 0,
             };
-            let is_written = matches!((purpose, &result), (Some(IoFor::Log { .. }), IoResult::Done));
+            let is_written = matches!(
+                (purpose, &result),
+                (Some(IoFor::Log { .. }), IoResult::Done)
+            );
             if std::mem::replace(&mut is_unfinished, is_written) && !is_written {
                 self.finish(turn);
             }
@@ -330,7 +349,8 @@ impl ReplicaManager {
             if !is_written {
                 self.finish(turn);
             }
-            self.pacing.spend_on_result(meter.work().saturating_add(bytes));
+            self.pacing
+                .spend_on_result(meter.work().saturating_add(bytes));
         }
         if is_unfinished {
             self.finish(turn);
@@ -342,7 +362,9 @@ impl ReplicaManager {
         match purpose {
             None => {}
             Some(IoFor::Log { log, incarnation }) => {
-                let hosted = self.stored.log_io_ended(replicas, turn, (log, incarnation), &result);
+                let hosted = self
+                    .stored
+                    .log_io_ended(replicas, turn, (log, incarnation), &result);
                 if hosted {
                     self.tails.written(replicas, turn.now, log);
                     compaction::progressed(replicas, turn, log);
@@ -351,7 +373,8 @@ impl ReplicaManager {
             }
             Some(IoFor::Deletion(log)) => self.stored.deletion_ended(replicas, turn, log, &result),
             Some(IoFor::Fetch { number, entry }) => {
-                self.fetches.storage_read(replicas, turn, (number, entry), result);
+                self.fetches
+                    .storage_read(replicas, turn, (number, entry), result);
             }
             Some(IoFor::ReadAhead(id)) => self.fetches.read_ahead_ended(replicas, turn, id, result),
             Some(IoFor::Lookup(id)) => self.lookups.storage_read(replicas, turn, id, result),
@@ -410,7 +433,8 @@ impl ReplicaManager {
     pub fn produce(&mut self, mut call: Call<'_>, request: ProduceRequest, verified: &Verified) {
         let intake = Intake::new(&self.replicas, &call, request, verified.clone());
         if let Some(intake) = self.pacing.admit(&self.replicas, &call.turn, intake) {
-            self.produces.serve(&mut self.replicas, &mut call.turn, intake);
+            self.produces
+                .serve(&mut self.replicas, &mut call.turn, intake);
             self.finish(&mut call.turn);
         }
     }
@@ -437,14 +461,20 @@ impl ReplicaManager {
         (id, epoch): (ProducerId, ProducerEpoch),
         verified: Option<Offset>,
     ) -> Result<(), ErrorCode> {
-        let partition = self.replicas.named(tp).ok_or(ErrorCode::NotLeaderOrFollower)?;
+        let partition = self
+            .replicas
+            .named(tp)
+            .ok_or(ErrorCode::NotLeaderOrFollower)?;
         transactions::check(partition, id, epoch, verified.map(Ok).as_ref())
     }
 
     /// Serves a Fetch. `from_client`: false for a request of a broker, which may be a follower.
     pub fn fetch(&mut self, mut call: Call<'_>, request: FetchRequest, from_client: bool) {
         let bytes_max = request.max_bytes;
-        let Some(fetch) = self.fetches.accept(&self.replicas, &mut call, request, from_client) else {
+        let Some(fetch) = self
+            .fetches
+            .accept(&self.replicas, &mut call, request, from_client)
+        else {
             return;
         };
         let turn = &mut call.turn;
@@ -500,7 +530,8 @@ impl ReplicaManager {
         from: Offset,
         bytes_max: usize,
     ) -> Result<LocalRead, ErrorCode> {
-        self.local_reads.read(&mut self.replicas, turn, tp, from, bytes_max)
+        self.local_reads
+            .read(&mut self.replicas, turn, tp, from, bytes_max)
     }
 
     // --- questions of the broker ---
@@ -522,9 +553,17 @@ impl ReplicaManager {
 
     /// The partitions that are new or removed, or for which `led` gives another result than at the last call.
     pub fn take_changed_logs(&mut self) -> impl Iterator<Item = LogId> {
-        let Replicas { touched, partitions, .. } = &mut self.replicas;
+        let Replicas {
+            touched,
+            partitions,
+            ..
+        } = &mut self.replicas;
         let logs = self.touched_logs.drain(..).chain(touched.iter().copied());
-        logs.filter(|log| partitions.get_mut(log).is_none_or(|partition| partition.led_changed()))
+        logs.filter(|log| {
+            partitions
+                .get_mut(log)
+                .is_none_or(|partition| partition.led_changed())
+        })
     }
 
     /// The role changes of internal topics' partitions since the last call, in order.
@@ -575,7 +614,10 @@ impl ReplicaManager {
 
     /// Names of all replicas on this broker.
     pub fn hosted(&self) -> impl Iterator<Item = &TopicPartition> {
-        self.replicas.partitions.values().map(|partition| &partition.tp)
+        self.replicas
+            .partitions
+            .values()
+            .map(|partition| &partition.tp)
     }
 
     // --- the end of a turn ---
@@ -596,16 +638,26 @@ impl ReplicaManager {
         while !self.replicas.touched.is_empty() {
             for log in std::mem::take(&mut self.replicas.touched) {
                 loss::settle_lost_end(&mut self.replicas, turn, log);
-                if self.replicas.partitions.get(&log).is_none_or(|partition| partition.leading().is_none()) {
+                if self
+                    .replicas
+                    .partitions
+                    .get(&log)
+                    .is_none_or(|partition| partition.leading().is_none())
+                {
                     self.followers.look_at(log);
                 }
                 if let Some((partition, before)) = self.replicas.advance(turn, log) {
-                    self.checkpoint.moved(&partition.log, before..partition.high_watermark);
+                    self.checkpoint
+                        .moved(&partition.log, before..partition.high_watermark);
                     if partition.leading().is_some() {
                         self.progress.insert(log, partition.high_watermark);
                     }
                 }
-                let Replicas { partitions, suspended, .. } = &mut self.replicas;
+                let Replicas {
+                    partitions,
+                    suspended,
+                    ..
+                } = &mut self.replicas;
                 if let Some(partition) = partitions.get_mut(&log) {
                     loss::report_stale(partition, turn);
                 }
@@ -638,7 +690,9 @@ pub trait StaleTransactions {
 
 impl StaleTransactions for ReplicaManager {
     fn abort_stale(&mut self, turn: &mut Turn<'_>, next: &Unverified) -> bool {
-        markers::abort_stale(&mut self.replicas, turn, next).inspect(|()| self.finish(turn)).is_some()
+        markers::abort_stale(&mut self.replicas, turn, next)
+            .inspect(|()| self.finish(turn))
+            .is_some()
     }
 }
 
@@ -669,7 +723,10 @@ impl Trimming for ReplicaManager {
     }
 
     fn read_offset(&self, log: LogId, offset: Offset) -> Offset {
-        self.replicas.partitions.get(&log).map_or(offset, |partition| partition.read_offset(offset))
+        self.replicas
+            .partitions
+            .get(&log)
+            .map_or(offset, |partition| partition.read_offset(offset))
     }
 }
 
@@ -695,7 +752,10 @@ impl Serve<ListOffsetsRequest, Call<'_>, ()> for ReplicaManager {
 
 impl Serve<OffsetForLeaderEpochRequest, Call<'_>, ()> for ReplicaManager {
     fn serve(&mut self, request: OffsetForLeaderEpochRequest, call: Call<'_>) {
-        call.reply(list_offsets::offsets_for_leader_epoch(&self.replicas, request));
+        call.reply(list_offsets::offsets_for_leader_epoch(
+            &self.replicas,
+            request,
+        ));
     }
 }
 

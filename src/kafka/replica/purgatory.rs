@@ -25,13 +25,23 @@ pub(super) struct Purgatory<T> {
 
 impl<T> Default for Purgatory<T> {
     fn default() -> Self {
-        Self { next: 0, parked: SortedMap::new(), watchers: SortedMap::new(), deadlines: Timers::default() }
+        Self {
+            next: 0,
+            parked: SortedMap::new(),
+            watchers: SortedMap::new(),
+            deadlines: Timers::default(),
+        }
     }
 }
 
 impl<T> Purgatory<T> {
     /// Parks an operation that watches `logs`, until `deadline` at the latest.
-    pub(super) fn park(&mut self, operation: T, mut logs: Vec<LogId>, deadline: Instant) -> OperationId {
+    pub(super) fn park(
+        &mut self,
+        operation: T,
+        mut logs: Vec<LogId>,
+        deadline: Instant,
+    ) -> OperationId {
         self.next += 1;
         let id = OperationId(self.next);
         sort_short(&mut logs, |a, b| a < b);
@@ -83,7 +93,11 @@ impl<T> Purgatory<T> {
 
     /// Moves an operation's deadline forward to `at` if it is later.
     pub(super) fn hasten(&mut self, id: OperationId, at: Instant) {
-        if self.deadlines.deadline(&id).is_some_and(|deadline| deadline > at) {
+        if self
+            .deadlines
+            .deadline(&id)
+            .is_some_and(|deadline| deadline > at)
+        {
             self.deadlines.set(id, at);
         }
     }
@@ -115,7 +129,10 @@ mod tests {
     use tabmq_base::types::{PartitionIndex, TopicId};
 
     fn log(partition: i32) -> LogId {
-        LogId { topic_id: TopicId::METADATA, partition: PartitionIndex(partition) }
+        LogId {
+            topic_id: TopicId::METADATA,
+            partition: PartitionIndex(partition),
+        }
     }
 
     #[test]

@@ -45,8 +45,13 @@ impl Contents {
     /// Adds a chunk, or several whose borders are lost. No batch is below its base. `must_be_sealed`: see `stored_batches`.
     pub fn add(&mut self, chunk: &Chunk, must_be_sealed: bool) {
         let Chunk { base, bytes } = chunk;
-        let is_intact = bytes.ends_with(SEAL_MARK) && stored_batches(chunk, true).all(|found| found.is_ok());
-        let (sums, sealed_to) = if is_intact { (Vec::new(), bytes.len()) } else { seals(bytes) };
+        let is_intact =
+            bytes.ends_with(SEAL_MARK) && stored_batches(chunk, true).all(|found| found.is_ok());
+        let (sums, sealed_to) = if is_intact {
+            (Vec::new(), bytes.len())
+        } else {
+            seals(bytes)
+        };
         let (first, mut budget) = (self.batches.len(), bytes.len().saturating_mul(RECHECKS_MAX));
         let (mut at, mut read_to, mut next) = (0, 0, *base);
         let mut previous_sum = None::<usize>;
@@ -63,16 +68,27 @@ impl Contents {
             });
             let is_sealed = is_intact || sum.is_some();
             // A batch may also be the value of a record in a damaged one.
-            let belongs = is_sealed || offsets.start == next || (at >= sealed_to && offsets.start >= *base);
+            let belongs =
+                is_sealed || offsets.start == next || (at >= sealed_to && offsets.start >= *base);
             if belongs && validate_stored(&batch).is_ok() {
-                let follows = if at == read_to && at > 0 && is_sealed { next } else { offsets.start };
+                let follows = if at == read_to && at > 0 && is_sealed {
+                    next
+                } else {
+                    offsets.start
+                };
                 self.is_damaged |= at != read_to;
                 at += batch.len();
                 (read_to, next, previous_sum) = (at, offsets.end, sum.map(|sum| sum.at));
-                self.batches.push(Batch { header, bytes: batch, is_sealed, follows });
+                self.batches.push(Batch {
+                    header,
+                    bytes: batch,
+                    is_sealed,
+                    follows,
+                });
             } else if is_sealed {
                 at += batch.len();
-                self.lost_records.extend((batch.len() != MARKER_BYTES).then_some(header));
+                self.lost_records
+                    .extend((batch.len() != MARKER_BYTES).then_some(header));
             } else {
                 budget = budget.saturating_sub(if belongs { batch.len() } else { 0 });
                 at += 1;
@@ -109,15 +125,25 @@ struct Sum {
 /// The first sum behind the position of a batch that fits its head.
 fn sum_of<'a>(sums: &'a [Sum], batch: &[u8], at: usize) -> Option<&'a Sum> {
     let value = head_sum(batch);
-    sums.get(sums.partition_point(|sum| (sum.value, sum.at) < (value, at))).filter(|sum| sum.value == value)
+    sums.get(sums.partition_point(|sum| (sum.value, sum.at) < (value, at)))
+        .filter(|sum| sum.value == value)
 }
 
 /// The checksums in all seals, sorted, and the position after the last seal.
 fn seals(bytes: &[u8]) -> (Vec<Sum>, usize) {
     let (mut sums, mut end) = (Vec::new(), 0);
-    for (at, _) in bytes.windows(SEAL_MARK.len()).enumerate().filter(|(_, word)| *word == SEAL_MARK) {
-        let Some((count, before)) = bytes[end..at].as_rchunks::<4>().1.split_last() else { continue };
-        if let Some(first) = before.len().checked_sub(u32::from_be_bytes(*count) as usize) {
+    for (at, _) in bytes
+        .windows(SEAL_MARK.len())
+        .enumerate()
+        .filter(|(_, word)| *word == SEAL_MARK)
+    {
+        let Some((count, before)) = bytes[end..at].as_rchunks::<4>().1.split_last() else {
+            continue;
+        };
+        if let Some(first) = before
+            .len()
+            .checked_sub(u32::from_be_bytes(*count) as usize)
+        {
             let sum = |n: usize| Sum {
                 value: before[n],
                 at: at - 4 * (before.len() + 1 - n),
@@ -133,7 +159,9 @@ fn seals(bytes: &[u8]) -> (Vec<Sum>, usize) {
 
 /// True if `rest`, which follows the batches, is their seal and hides no other batch. The seal may be damaged.
 fn is_seal_of(batches: &[Batch], rest: &[u8]) -> bool {
-    let (Some(first), Some(last)) = (batches.first(), batches.last()) else { return false };
+    let (Some(first), Some(last)) = (batches.first(), batches.last()) else {
+        return false;
+    };
     let sums = &rest[..rest.len().saturating_sub(8)];
     sums.ends_with(&head_sum(&last.bytes))
         || (sums.len() == 4 * batches.len()
@@ -159,9 +187,19 @@ pub fn chunks_in(bytes: &Bytes, first: Offset) -> Vec<(Chunk, Range<usize>)> {
                 base = own;
                 at + HEAD_BYTES..bytes.len().min((at + HEAD_BYTES).saturating_add(size))
             }
-            None => at..(at..bytes.len()).find(|at| head_of(&bytes[*at..]).is_some()).unwrap_or(bytes.len()),
+            None => {
+                at..(at..bytes.len())
+                    .find(|at| head_of(&bytes[*at..]).is_some())
+                    .unwrap_or(bytes.len())
+            }
         };
-        found.push((Chunk { base, bytes: bytes.slice(contents.clone()) }, at..contents.end));
+        found.push((
+            Chunk {
+                base,
+                bytes: bytes.slice(contents.clone()),
+            },
+            at..contents.end,
+        ));
         at = contents.end;
     }
     found

@@ -33,7 +33,11 @@ pub struct Committed<'a> {
 
 impl<'a> Committed<'a> {
     pub fn new(merge: Merge<'a>, committing: &BTreeSet<ProducerId>) -> Self {
-        Committed { merge, committing: committing.clone(), left_out: None }
+        Committed {
+            merge,
+            committing: committing.clone(),
+            left_out: None,
+        }
     }
 
     pub async fn next(&mut self, host: &impl Host) -> Result<Option<Batch>, Stopped> {
@@ -49,8 +53,14 @@ impl<'a> Committed<'a> {
                 self.left_out = Some(self.look_ahead(host, batch.clone()).await?);
             }
             let own = (producer, Offset::ZERO)..=(producer, base);
-            let latest = self.left_out.as_ref().and_then(|left_out| left_out.range(own).next_back());
-            match latest.map(|(_, found)| *found).filter(|(end, _)| base < *end) {
+            let latest = self
+                .left_out
+                .as_ref()
+                .and_then(|left_out| left_out.range(own).next_back());
+            match latest
+                .map(|(_, found)| *found)
+                .filter(|(end, _)| base < *end)
+            {
                 None => return Ok(Some(batch)),
                 Some((_, Uncommitted::InDoubt)) => self.lose(&batch),
                 Some((_, Uncommitted::AbortedOrOpen)) => {}
@@ -60,13 +70,18 @@ impl<'a> Committed<'a> {
     }
 
     /// Passes on each record that is left.
-    pub async fn replay(&mut self, host: &impl Host, take: &mut dyn FnMut(Record)) -> Result<(), Stopped> {
+    pub async fn replay(
+        &mut self,
+        host: &impl Host,
+        take: &mut dyn FnMut(Record),
+    ) -> Result<(), Stopped> {
         let start = self.merge.end;
         while let Some(batch) = self.next(host).await? {
             match decode_records(&batch.bytes) {
-                Ok(records) => {
-                    records.into_iter().filter(|record| record.offset >= start).for_each(&mut *take)
-                }
+                Ok(records) => records
+                    .into_iter()
+                    .filter(|record| record.offset >= start)
+                    .for_each(&mut *take),
                 Err(_) => self.lose(&batch),
             }
         }
@@ -74,15 +89,21 @@ impl<'a> Committed<'a> {
     }
 
     fn lose(&mut self, Batch { header, .. }: &Batch) {
-        let from = self.merge.gaps.pop_if(|gap| gap.to == Some(header.base_offset)).map(|gap| gap.from);
-        self.merge
+        let from = self
+            .merge
             .gaps
-            .push(Gap { from: from.unwrap_or(header.base_offset), to: Some(header.next_offset()) });
+            .pop_if(|gap| gap.to == Some(header.base_offset))
+            .map(|gap| gap.from);
+        self.merge.gaps.push(Gap {
+            from: from.unwrap_or(header.base_offset),
+            to: Some(header.next_offset()),
+        });
     }
 
     async fn look_ahead(&self, host: &impl Host, first: Batch) -> Result<LeftOut, Stopped> {
         let (mut merge, mut next) = (self.merge.clone(), Some(first));
-        let (mut open, mut left_out) = (BTreeMap::<ProducerId, Range<Offset>>::new(), LeftOut::new());
+        let (mut open, mut left_out) =
+            (BTreeMap::<ProducerId, Range<Offset>>::new(), LeftOut::new());
         let mut leave_out = |producer, offsets: Range<Offset>, why| {
             left_out.insert((producer, offsets.start), (offsets.end, why));
         };

@@ -57,14 +57,26 @@ impl Survey {
             match (row.store.as_str(), row.name.parse::<LogId>()) {
                 ("chunks", Ok(log)) => self.log(log).spans.push(span),
                 ("chunks", Err(())) => self.orphans.push(vec![span]),
-                ("segments", Ok(log)) => self.add_row(broker, log, SegmentRow { base, bytes: value.await? }),
+                ("segments", Ok(log)) => self.add_row(
+                    broker,
+                    log,
+                    SegmentRow {
+                        base,
+                        bytes: value.await?,
+                    },
+                ),
                 ("journal", _) => {
-                    let found = unbundle(&[Chunk { base, bytes: value.await? }]);
+                    let found = unbundle(&[Chunk {
+                        base,
+                        bytes: value.await?,
+                    }]);
                     is_sound &= numbers.is_none_or(|numbers| numbers.contains(&base));
                     numbers = Some([base.plus(found.len() as i64), base.plus(NUMBERS_SKIPPED)]);
                     entries.extend(found.into_iter().map(|entry| entry.bytes));
                 }
-                ("turns", _) => entries.extend(Some(value.await?).filter(|entry| !entry.is_empty())),
+                ("turns", _) => {
+                    entries.extend(Some(value.await?).filter(|entry| !entry.is_empty()))
+                }
                 ("meta", _) if row.name == HIGH_WATERMARK_CHECKPOINT_KEY => {
                     self.add_high_watermarks(&value.await?)
                 }
@@ -87,34 +99,54 @@ impl Survey {
             changes.into_iter().for_each(|change| unmoved.apply(change));
         }
         for (&log, rows) in &unmoved.inventory().rows {
-            rows.iter().for_each(|row| self.add_row(broker, log, row.clone()));
+            rows.iter()
+                .for_each(|row| self.add_row(broker, log, row.clone()));
             let spans = unmoved
                 .chunks(log)
                 .into_iter()
                 .map(|chunk| Span::in_memory(broker, chunk, Standing::Indexed));
             self.log(log).spans.extend(spans);
         }
-        damaged.iter().for_each(|entry| self.add_damaged_entry(broker, entry));
+        damaged
+            .iter()
+            .for_each(|entry| self.add_damaged_entry(broker, entry));
         damaged.is_empty()
     }
 
     /// Finds the chunks by their batches, and then looks each one up in what is left of the entry's list.
     fn add_damaged_entry(&mut self, broker: BrokerId, entry: &Bytes) {
         let mut contents = Contents::default();
-        contents.add(&Chunk { base: Offset::ZERO, bytes: entry.clone() }, true);
+        contents.add(
+            &Chunk {
+                base: Offset::ZERO,
+                bytes: entry.clone(),
+            },
+            true,
+        );
         let (mut listed_to, mut previous) = (0, None);
-        for batches in contents.batches.chunk_by(|a, b| a.bytes.as_ptr_range().end == b.bytes.as_ptr()) {
-            let (base, start) =
-                (batches[0].header.base_offset, batches[0].bytes.as_ptr().addr() - entry.as_ptr().addr());
-            let size = batches.iter().map(|batch| batch.bytes.len() + 4).sum::<usize>() + 8;
+        for batches in contents
+            .batches
+            .chunk_by(|a, b| a.bytes.as_ptr_range().end == b.bytes.as_ptr())
+        {
+            let (base, start) = (
+                batches[0].header.base_offset,
+                batches[0].bytes.as_ptr().addr() - entry.as_ptr().addr(),
+            );
+            let size = batches
+                .iter()
+                .map(|batch| batch.bytes.len() + 4)
+                .sum::<usize>()
+                + 8;
             let listed = [&base.0.to_be_bytes()[..], &(size as u32).to_be_bytes()].concat();
-            let skipped =
-                entry[listed_to..start].windows(LISTED_CHUNK_BYTES).position(|bytes| bytes == listed);
+            let skipped = entry[listed_to..start]
+                .windows(LISTED_CHUNK_BYTES)
+                .position(|bytes| bytes == listed);
             let log = match skipped {
                 Some(0) => previous,
-                Some(skipped @ LISTED_LOG_BYTES..) => {
-                    entry[listed_to + skipped - LISTED_LOG_BYTES..].first_chunk().map(log_of)
-                }
+                Some(skipped @ LISTED_LOG_BYTES..) => entry
+                    [listed_to + skipped - LISTED_LOG_BYTES..]
+                    .first_chunk()
+                    .map(log_of),
                 _ => None,
             };
             listed_to += skipped.map_or(0, |skipped| skipped + LISTED_CHUNK_BYTES);

@@ -61,16 +61,24 @@ impl Survey {
         self.brokers.insert(broker);
         self.sound.extend(index.is_whole.then_some(broker));
         self.add_high_watermarks(&index.high_watermarks);
-        let blobs: BTreeMap<u32, Blob> =
-            files.iter().filter_map(|file| Some((file.number?, file.blob))).collect();
+        let blobs: BTreeMap<u32, Blob> = files
+            .iter()
+            .filter_map(|file| Some((file.number?, file.blob)))
+            .collect();
         let mut live: BTreeMap<u32, BTreeMap<u32, u32>> = BTreeMap::new();
         for (&log, rows) in &index.contents.inventory().rows {
-            rows.iter().for_each(|row| self.add_row(broker, log, row.clone()));
+            rows.iter()
+                .for_each(|row| self.add_row(broker, log, row.clone()));
             for chunk in index.contents.chunks(log) {
-                let Some((file, range, last)) = extent_of(&chunk) else { continue };
+                let Some((file, range, last)) = extent_of(&chunk) else {
+                    continue;
+                };
                 live.entry(file).or_default().insert(range.start, range.end);
-                let place =
-                    blobs.get(&file).map_or(Place::Memory(Bytes::new()), |blob| Place::File(*blob, range));
+                let place = blobs
+                    .get(&file)
+                    .map_or(Place::Memory(Bytes::new()), |blob| {
+                        Place::File(*blob, range)
+                    });
                 self.log(log).spans.push(Span {
                     broker,
                     first: chunk.base,
@@ -81,18 +89,33 @@ impl Survey {
             }
         }
         for file in files {
-            let live = file.number.and_then(|number| live.remove(&number)).unwrap_or_default();
-            let (log, named) = file.number.and_then(|number| index.history.remove(&number)).unzip();
+            let live = file
+                .number
+                .and_then(|number| live.remove(&number))
+                .unwrap_or_default();
+            let (log, named) = file
+                .number
+                .and_then(|number| index.history.remove(&number))
+                .unzip();
             let named = named.unwrap_or_default();
             let label = label_of(&host.read(file.blob, 0..LABEL_BYTES).await?);
             let mut spans = Vec::new();
             for dead in outside(0..file.size, &live) {
                 let unnamed = outside(dead.clone(), &named);
-                for range in outside(dead, &unnamed.iter().map(|range| (range.start, range.end)).collect()) {
-                    spans.extend(spans_in(host, broker, file.blob, range, Standing::Deleted).await?);
+                for range in outside(
+                    dead,
+                    &unnamed
+                        .iter()
+                        .map(|range| (range.start, range.end))
+                        .collect(),
+                ) {
+                    spans
+                        .extend(spans_in(host, broker, file.blob, range, Standing::Deleted).await?);
                 }
                 for range in unnamed {
-                    spans.extend(spans_in(host, broker, file.blob, range, Standing::Unindexed).await?);
+                    spans.extend(
+                        spans_in(host, broker, file.blob, range, Standing::Unindexed).await?,
+                    );
                 }
             }
             match log.or(label) {
@@ -107,7 +130,10 @@ impl Survey {
 
 impl Index {
     fn read(mut rest: Bytes) -> Index {
-        let mut index = Index { is_whole: !rest.is_empty(), ..Index::default() };
+        let mut index = Index {
+            is_whole: !rest.is_empty(),
+            ..Index::default()
+        };
         while !rest.is_empty() {
             match entry_size(&rest) {
                 Some(size) => index.apply(rest.split_to(size).slice(ENTRY_HEAD_BYTES..)),
@@ -125,7 +151,10 @@ impl Index {
             CHANGES => {
                 for change in decode_entry(&body) {
                     for (file, range, _) in change.chunks.iter().filter_map(extent_of) {
-                        let (_, named) = self.history.entry(file).or_insert((change.log, BTreeMap::new()));
+                        let (_, named) = self
+                            .history
+                            .entry(file)
+                            .or_insert((change.log, BTreeMap::new()));
                         let end = named.entry(range.start).or_default();
                         *end = range.end.max(*end);
                     }
@@ -154,7 +183,11 @@ fn entry_size(bytes: &[u8]) -> Option<usize> {
 /// The file, the range in it, and the base of the last chunk.
 fn extent_of(chunk: &Chunk) -> Option<(u32, Range<u32>, Offset)> {
     let mut bytes = chunk.bytes.get(..20)?;
-    Some((bytes.get_u32(), bytes.get_u32()..bytes.get_u32(), Offset(bytes.get_i64())))
+    Some((
+        bytes.get_u32(),
+        bytes.get_u32()..bytes.get_u32(),
+        Offset(bytes.get_i64()),
+    ))
 }
 
 fn label_of(bytes: &[u8]) -> Option<LogId> {
@@ -165,7 +198,10 @@ fn label_of(bytes: &[u8]) -> Option<LogId> {
 /// Reads a topic id and a partition.
 pub fn log_of(bytes: &[u8; 20]) -> LogId {
     let mut bytes = &bytes[..];
-    LogId { topic_id: TopicId(Uuid::from_u128(bytes.get_u128())), partition: PartitionIndex(bytes.get_i32()) }
+    LogId {
+        topic_id: TopicId(Uuid::from_u128(bytes.get_u128())),
+        partition: PartitionIndex(bytes.get_i32()),
+    }
 }
 
 /// The parts of `whole` that no range in `taken` has.
@@ -193,16 +229,20 @@ async fn spans_in(
         if head_of(&bytes[at.start..]).is_none() {
             let mut contents = Contents::default();
             contents.add(&chunk, true);
-            let Some(first) = contents.batches.first() else { continue };
+            let Some(first) = contents.batches.first() else {
+                continue;
+            };
             chunk.base = first.header.base_offset;
         }
         let at = range.start + at.start as u32..range.start + at.end as u32;
         match spans.last_mut() {
             // The label.
             _ if chunk.base < Offset::ZERO => {}
-            Some(Span { last, place: Place::File(_, open), .. })
-                if open.end - open.start < SPAN_BYTES && *last < chunk.base =>
-            {
+            Some(Span {
+                last,
+                place: Place::File(_, open),
+                ..
+            }) if open.end - open.start < SPAN_BYTES && *last < chunk.base => {
                 (*last, open.end) = (chunk.base, at.end);
             }
             _ => spans.push(Span {

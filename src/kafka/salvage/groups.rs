@@ -20,8 +20,12 @@ pub struct Coordinators {
 
 impl Coordinators {
     pub fn apply_offset(&mut self, record: Record) {
-        if let Some(GroupRecord::Offset { group, topic, partition, value }) =
-            GroupRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref())
+        if let Some(GroupRecord::Offset {
+            group,
+            topic,
+            partition,
+            value,
+        }) = GroupRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref())
         {
             self.offsets.insert((group, topic, partition), value);
         }
@@ -29,12 +33,14 @@ impl Coordinators {
 
     pub fn apply_share(&mut self, record: Record) {
         let found = ShareRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref());
-        self.shares.extend(found.map(|found| (found.key, found.value)));
+        self.shares
+            .extend(found.map(|found| (found.key, found.value)));
     }
 
     pub fn apply_transaction(&mut self, record: Record) {
         let found = TxnRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref());
-        self.transactions.extend(found.map(|found| (found.id, found.value)));
+        self.transactions
+            .extend(found.map(|found| (found.id, found.value)));
     }
 
     /// After a gap in their log. A producer may have begun another transaction since its last readable commit.
@@ -44,7 +50,11 @@ impl Coordinators {
 
     /// The producers that were told of their commit, whose markers may not be written yet.
     pub fn committing(&self) -> BTreeSet<ProducerId> {
-        let decided = self.transactions.values().flatten().filter(|txn| txn.status == Status::PrepareCommit);
+        let decided = self
+            .transactions
+            .values()
+            .flatten()
+            .filter(|txn| txn.status == Status::PrepareCommit);
         decided.map(|txn| txn.producer_id).collect()
     }
 }

@@ -48,7 +48,10 @@ impl<'a> Merge<'a> {
     pub async fn new(host: &impl Host, log: &'a Log) -> Result<Merge<'a>, Stopped> {
         let segments = log.segments();
         let rows = || segments.values().flatten();
-        let firsts = log.rows.values().filter_map(|rows| rows.keys().next().copied());
+        let firsts = log
+            .rows
+            .values()
+            .filter_map(|rows| rows.keys().next().copied());
         let mut merge = Merge {
             spans: log.live_spans().collect(),
             pending: BTreeMap::new(),
@@ -70,7 +73,11 @@ impl<'a> Merge<'a> {
             for (at, row) in rows.iter().enumerate() {
                 // The rows in between may be lost, and those of older versions state no end.
                 let next = rows.get(at + 1).map(|next| next.segment.base);
-                let next = log.segment_end(*broker, row.segment.base).into_iter().chain(next).min();
+                let next = log
+                    .segment_end(*broker, row.segment.base)
+                    .into_iter()
+                    .chain(next)
+                    .min();
                 merge.end_min = merge.end_min.max(next.unwrap_or(row.segment.base));
                 if row.segment.sparse {
                     merge.check_sparse(host, *broker, row, next).await?;
@@ -84,8 +91,11 @@ impl<'a> Merge<'a> {
     pub fn with_deleted(mut self, log: &'a Log) -> Merge<'a> {
         let start = std::mem::take(&mut self.end);
         self.retained_from = self.retained_from.max(start);
-        self.spans
-            .extend(log.spans.iter().filter(|span| span.standing == Standing::Deleted && span.first < start));
+        self.spans.extend(
+            log.spans
+                .iter()
+                .filter(|span| span.standing == Standing::Deleted && span.first < start),
+        );
         self.spans.sort_by_key(|span| Reverse(span.first));
         self
     }
@@ -94,13 +104,19 @@ impl<'a> Merge<'a> {
     pub async fn next(&mut self, host: &impl Host) -> Result<Option<Batch>, Stopped> {
         loop {
             let base = self.pending.first_key_value().map(|((base, ..), _)| *base);
-            if let Some(span) = self.spans.pop_if(|span| base.is_none_or(|base| span.first <= base)) {
+            if let Some(span) = self
+                .spans
+                .pop_if(|span| base.is_none_or(|base| span.first <= base))
+            {
                 self.load(host, span).await?;
                 continue;
             }
             let Some(((base, _, standing, _), mut batch)) = self.pending.pop_first() else {
                 if let Some(gap) = self.lost(self.end..self.end_min).first() {
-                    self.gaps.push(Gap { from: gap.start, to: None });
+                    self.gaps.push(Gap {
+                        from: gap.start,
+                        to: None,
+                    });
                     self.markers_lost_to = self.end_min;
                 }
                 self.end_min = self.end;
@@ -125,8 +141,15 @@ impl<'a> Merge<'a> {
                 continue;
             }
             for gap in self.lost(self.end..batch.follows) {
-                self.gaps.push(Gap { from: gap.start, to: Some(gap.end) });
-                if self.lost_records.get(&gap.start).is_none_or(|(end, _)| *end != gap.end) {
+                self.gaps.push(Gap {
+                    from: gap.start,
+                    to: Some(gap.end),
+                });
+                if self
+                    .lost_records
+                    .get(&gap.start)
+                    .is_none_or(|(end, _)| *end != gap.end)
+                {
                     self.markers_lost_to = gap.end;
                 }
             }
@@ -144,7 +167,10 @@ impl<'a> Merge<'a> {
         let contents = span.read(host, self.must_be_sealed).await?;
         self.end_min = self.end_min.max(contents.end_min);
         for lost in contents.lost_records {
-            self.lost_records.insert(lost.base_offset, (lost.next_offset(), lost.partition_leader_epoch));
+            self.lost_records.insert(
+                lost.base_offset,
+                (lost.next_offset(), lost.partition_leader_epoch),
+            );
         }
         for batch in contents.batches {
             let (header, base) = (&batch.header, batch.header.base_offset);
@@ -154,7 +180,10 @@ impl<'a> Merge<'a> {
             });
             if !is_outdated {
                 let epoch = Reverse((header.partition_leader_epoch, batch.is_sealed));
-                self.pending.insert((base, epoch, span.standing, Reverse(header.record_count)), batch);
+                self.pending.insert(
+                    (base, epoch, span.standing, Reverse(header.record_count)),
+                    batch,
+                );
             }
         }
         Ok(())
@@ -165,16 +194,25 @@ impl<'a> Merge<'a> {
         &mut self,
         host: &impl Host,
         broker: BrokerId,
-        DecodedRow { segment, closed, .. }: &DecodedRow,
+        DecodedRow {
+            segment, closed, ..
+        }: &DecodedRow,
         next: Option<Offset>,
     ) -> Result<(), Stopped> {
         let offsets = segment.base..next.unwrap_or(Offset(i64::MAX));
         let (mut size, mut end, mut is_damaged) = (0, segment.base, false);
         let below = &self.spans[self.spans.partition_point(|span| span.first >= offsets.end)..];
-        for span in below.iter().filter(|span| span.broker == broker && span.standing == Standing::Indexed) {
+        for span in below
+            .iter()
+            .filter(|span| span.broker == broker && span.standing == Standing::Indexed)
+        {
             let contents = span.read(host, segment.sealed).await?;
             is_damaged |= contents.is_damaged;
-            for batch in contents.batches.iter().filter(|batch| offsets.contains(&batch.header.base_offset)) {
+            for batch in contents
+                .batches
+                .iter()
+                .filter(|batch| offsets.contains(&batch.header.base_offset))
+            {
                 size += batch.bytes.len() as u64;
                 end = end.max(batch.header.next_offset());
             }
@@ -182,9 +220,16 @@ impl<'a> Merge<'a> {
                 break;
             }
         }
-        let is_whole = if *closed { size == segment.facts.size_bytes } else { !is_damaged };
+        let is_whole = if *closed {
+            size == segment.facts.size_bytes
+        } else {
+            !is_damaged
+        };
         if is_whole {
-            self.sparse.entry(broker).or_default().insert(segment.base, next.unwrap_or(end));
+            self.sparse
+                .entry(broker)
+                .or_default()
+                .insert(segment.base, next.unwrap_or(end));
             self.cleanest = self.cleanest.max(segment.cleaned_to.map(|to| (to, broker)));
         }
         Ok(())
@@ -194,12 +239,19 @@ impl<'a> Merge<'a> {
     fn lost(&self, range: Range<Offset>) -> Vec<Range<Offset>> {
         let (mut lost, mut at) = (Vec::new(), range.start.max(self.retained_from));
         while at < range.end {
-            at = self.sparse.values().find_map(|sparse| sparse_end(sparse, at)).unwrap_or_else(|| {
-                let bases = self.sparse.values().filter_map(|sparse| sparse.range(at.plus(1)..).next());
-                let end = bases.map(|(base, _)| *base).fold(range.end, Offset::min);
-                lost.push(at..end);
-                end
-            });
+            at = self
+                .sparse
+                .values()
+                .find_map(|sparse| sparse_end(sparse, at))
+                .unwrap_or_else(|| {
+                    let bases = self
+                        .sparse
+                        .values()
+                        .filter_map(|sparse| sparse.range(at.plus(1)..).next());
+                    let end = bases.map(|(base, _)| *base).fold(range.end, Offset::min);
+                    lost.push(at..end);
+                    end
+                });
         }
         lost
     }
@@ -207,5 +259,9 @@ impl<'a> Merge<'a> {
 
 /// The end of the segment that has this offset.
 fn sparse_end(sparse: &BTreeMap<Offset, Offset>, offset: Offset) -> Option<Offset> {
-    sparse.range(..=offset).next_back().map(|(_, end)| *end).filter(|end| offset < *end)
+    sparse
+        .range(..=offset)
+        .next_back()
+        .map(|(_, end)| *end)
+        .filter(|end| offset < *end)
 }

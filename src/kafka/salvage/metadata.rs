@@ -47,28 +47,47 @@ impl Metadata {
         for broker in &survey.brokers {
             let mut chunks = BTreeMap::new();
             for span in stored.live_spans().filter(|span| span.broker == *broker) {
-                chunks.extend(span.chunks(host).await?.into_iter().map(|chunk| (chunk.base, chunk.bytes)));
+                chunks.extend(
+                    span.chunks(host)
+                        .await?
+                        .into_iter()
+                        .map(|chunk| (chunk.base, chunk.bytes)),
+                );
             }
             let found = snapshots_in(&Vec::from_iter(chunks.into_values()).concat().into());
             if found.iter().any(|snapshot| snapshot.is_whole) {
-                let row = stored.rows.get(broker).and_then(|rows| rows.values().next_back());
+                let row = stored
+                    .rows
+                    .get(broker)
+                    .and_then(|rows| rows.values().next_back());
                 covered = covered.max(row.and_then(|row| snapshot_end(row)).unwrap_or(start));
             }
             snapshots.extend(found);
         }
         snapshots.sort_by_key(|snapshot| (snapshot.timestamp, snapshot.is_whole));
-        let newest = snapshots.iter().rposition(|snapshot| snapshot.is_whole).unwrap_or(0);
+        let newest = snapshots
+            .iter()
+            .rposition(|snapshot| snapshot.is_whole)
+            .unwrap_or(0);
         snapshots
             .drain(newest..)
             .flat_map(|snapshot| snapshot.records)
             .for_each(|record| metadata.apply(record));
 
         let mut batches = Committed::new(Merge::new(host, log).await?, &BTreeSet::new());
-        batches.replay(host, &mut |record| metadata.apply(record)).await?;
-        metadata.gaps.extend((covered < start).then_some(Gap { from: covered, to: Some(start) }));
+        batches
+            .replay(host, &mut |record| metadata.apply(record))
+            .await?;
+        metadata.gaps.extend((covered < start).then_some(Gap {
+            from: covered,
+            to: Some(start),
+        }));
         metadata.gaps.append(&mut batches.merge.gaps);
         if batches.merge.end == Offset::ZERO {
-            metadata.gaps = vec![Gap { from: Offset::ZERO, to: None }];
+            metadata.gaps = vec![Gap {
+                from: Offset::ZERO,
+                to: None,
+            }];
         }
         metadata.has_unindexed = batches.merge.has_unindexed;
         Ok(metadata)
@@ -95,15 +114,36 @@ impl Metadata {
                     self.configs.remove(&Resource::Topic(name));
                 }
             }
-            Ok(MetadataRecord::Partition { topic, partition, state }) => {
-                self.partitions.insert(LogId { topic_id: topic, partition }, state);
+            Ok(MetadataRecord::Partition {
+                topic,
+                partition,
+                state,
+            }) => {
+                self.partitions.insert(
+                    LogId {
+                        topic_id: topic,
+                        partition,
+                    },
+                    state,
+                );
             }
-            Ok(MetadataRecord::PartitionChange { topic, partition, change }) => {
-                if let Some(state) = self.partitions.get_mut(&LogId { topic_id: topic, partition }) {
+            Ok(MetadataRecord::PartitionChange {
+                topic,
+                partition,
+                change,
+            }) => {
+                if let Some(state) = self.partitions.get_mut(&LogId {
+                    topic_id: topic,
+                    partition,
+                }) {
                     state.apply(&change);
                 }
             }
-            Ok(MetadataRecord::Config { resource, name, value }) => {
+            Ok(MetadataRecord::Config {
+                resource,
+                name,
+                value,
+            }) => {
                 let configs = self.configs.entry(resource).or_default();
                 match value {
                     Some(value) => configs.insert(name, value),
@@ -141,5 +181,8 @@ fn snapshots_in(bytes: &Bytes) -> Vec<Snapshot> {
 }
 
 pub fn begins_snapshot(batch: &Bytes) -> bool {
-    matches!(read_control(batch).as_deref(), Ok([(_, ControlRecord::SnapshotHeader { .. }), ..]))
+    matches!(
+        read_control(batch).as_deref(),
+        Ok([(_, ControlRecord::SnapshotHeader { .. }), ..])
+    )
 }

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tabmq_base::config::{OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC};
-use tabmq_base::types::{LeaderEpoch, LogId, METADATA_TOPIC, Offset, PartitionIndex, TopicId, Uuid};
+use tabmq_base::types::{
+    LeaderEpoch, LogId, METADATA_TOPIC, Offset, PartitionIndex, TopicId, Uuid,
+};
 use tabmq_controller::LogRecord;
 use tabmq_coordinator::schema::GroupRecord;
 use tabmq_coordinator::share::schema::ShareRecord;
@@ -45,7 +47,10 @@ pub async fn recognize(
             break;
         }
     }
-    let name = sample.iter().find(|record| record.value.is_some()).and_then(topic_of);
+    let name = sample
+        .iter()
+        .find(|record| record.value.is_some())
+        .and_then(topic_of);
     let name = name.filter(|_| sample.iter().all(|record| topic_of(record) == name));
     Ok(name.or(are_of_queues(&sample).then_some(QUEUES_TOPIC)))
 }
@@ -57,11 +62,22 @@ fn topic_of(Record { key, value, .. }: &Record) -> Option<&'static str> {
         return (LogRecord::decode(value?).ok()?.encode() == *value?).then_some(METADATA_TOPIC);
     };
     let keys = [
-        (GroupRecord::decode(key, value).map(|record| record.encode().0), OFFSETS_TOPIC),
-        (TxnRecord::decode(key, value).map(|record| record.encode().0), TRANSACTIONS_TOPIC),
-        (ShareRecord::decode(key, value).map(|record| record.encode().0), SHARES_TOPIC),
+        (
+            GroupRecord::decode(key, value).map(|record| record.encode().0),
+            OFFSETS_TOPIC,
+        ),
+        (
+            TxnRecord::decode(key, value).map(|record| record.encode().0),
+            TRANSACTIONS_TOPIC,
+        ),
+        (
+            ShareRecord::decode(key, value).map(|record| record.encode().0),
+            SHARES_TOPIC,
+        ),
     ];
-    keys.into_iter().find(|(encoded, _)| encoded.as_ref() == Some(key)).map(|(_, topic)| topic.name)
+    keys.into_iter()
+        .find(|(encoded, _)| encoded.as_ref() == Some(key))
+        .map(|(_, topic)| topic.name)
 }
 
 /// The batches of known logs around an offset at which an orphan begins.
@@ -81,7 +97,10 @@ impl Survey {
             return Ok(());
         }
         orphans.sort_by_key(|spans| spans[0].first);
-        let mut borders = orphans.iter().map(|spans| (spans[0].first, Border::default())).collect();
+        let mut borders = orphans
+            .iter()
+            .map(|spans| (spans[0].first, Border::default()))
+            .collect();
         let mut kinds = BTreeMap::new();
         for (id, log) in &self.logs {
             note_borders(host, &mut borders, *id, log.live_spans()).await?;
@@ -91,21 +110,27 @@ impl Survey {
             let kind = recognize(host, spans.iter()).await?;
             let mut found = match spans[0].chunks(host).await?.first() {
                 Some(chunk)
-                    if batch_at(&chunk.bytes, 0)
-                        .is_some_and(|(header, batch)| header.is_control() && begins_snapshot(&batch)) =>
+                    if batch_at(&chunk.bytes, 0).is_some_and(|(header, batch)| {
+                        header.is_control() && begins_snapshot(&batch)
+                    }) =>
                 {
                     Some(LogId::SNAPSHOTS)
                 }
                 _ => (kind == Some(METADATA_TOPIC)).then_some(LogId::METADATA),
             };
             if found.is_none()
-                && let Some(Batch { header, .. }) = spans[0].read(host, false).await?.batches.first()
+                && let Some(Batch { header, .. }) =
+                    spans[0].read(host, false).await?.batches.first()
             {
                 let border = &borders[&spans[0].first];
                 found = self.replica_of(host, &spans, header, border).await?;
-                found = found.or_else(|| continued(header, border, |log| kinds.get(log) == Some(&kind)));
+                found = found
+                    .or_else(|| continued(header, border, |log| kinds.get(log) == Some(&kind)));
             }
-            let invented = LogId { topic_id: TopicId(Uuid::from_u128(number)), partition: PartitionIndex(0) };
+            let invented = LogId {
+                topic_id: TopicId(Uuid::from_u128(number)),
+                partition: PartitionIndex(0),
+            };
             let id = found.unwrap_or(invented);
             kinds.entry(id).or_insert(kind);
             note_borders(host, &mut borders, id, spans.iter()).await?;
@@ -125,9 +150,9 @@ impl Survey {
             let (known, own) = (&self.logs[id].spans, &spans[0]);
             // Two partitions may begin with equal batches. Only the write-ahead log repeats a broker's chunks.
             let is_taken = !matches!(own.place, Place::Memory(_))
-                && known
-                    .iter()
-                    .any(|span| span.broker == own.broker && (span.first..=span.last).contains(&own.first));
+                && known.iter().any(|span| {
+                    span.broker == own.broker && (span.first..=span.last).contains(&own.first)
+                });
             if !is_taken && agree(host, spans, known).await? {
                 return Ok(Some(*id));
             }
@@ -141,10 +166,18 @@ async fn agree(host: &impl Host, spans: &[Span], known: &[Span]) -> Result<bool,
     let place = |header: &BatchHeader| (header.base_offset, header.partition_leader_epoch);
     for span in spans {
         let own = span.read(host, false).await?.batches;
-        let own: BTreeMap<(Offset, LeaderEpoch), u32> =
-            own.iter().map(|it| (place(&it.header), it.header.crc)).collect();
-        for other in known.iter().filter(|other| other.first <= span.last && span.first <= other.last) {
-            let differs = |it: &Batch| own.get(&place(&it.header)).is_some_and(|crc| *crc != it.header.crc);
+        let own: BTreeMap<(Offset, LeaderEpoch), u32> = own
+            .iter()
+            .map(|it| (place(&it.header), it.header.crc))
+            .collect();
+        for other in known
+            .iter()
+            .filter(|other| other.first <= span.last && span.first <= other.last)
+        {
+            let differs = |it: &Batch| {
+                own.get(&place(&it.header))
+                    .is_some_and(|crc| *crc != it.header.crc)
+            };
             if other.read(host, false).await?.batches.iter().any(differs) {
                 return Ok(false);
             }
@@ -154,15 +187,31 @@ async fn agree(host: &impl Host, spans: &[Span], known: &[Span]) -> Result<bool,
 }
 
 /// The only log that ends where this batch begins. Among several, the batch's producer decides.
-fn continued(first: &BatchHeader, border: &Border, is_alike: impl Fn(&LogId) -> bool) -> Option<LogId> {
-    let goes_on = |log: LogId| border.beginning.range((log, 0)..=(log, u32::MAX)).next().is_some();
+fn continued(
+    first: &BatchHeader,
+    border: &Border,
+    is_alike: impl Fn(&LogId) -> bool,
+) -> Option<LogId> {
+    let goes_on = |log: LogId| {
+        border
+            .beginning
+            .range((log, 0)..=(log, u32::MAX))
+            .next()
+            .is_some()
+    };
     let mut logs = Vec::from_iter(border.ending.iter().filter(|(log, last)| {
-        is_alike(log) && !goes_on(**log) && last.partition_leader_epoch <= first.partition_leader_epoch
+        is_alike(log)
+            && !goes_on(**log)
+            && last.partition_leader_epoch <= first.partition_leader_epoch
     }));
     if logs.len() > 1 {
         logs.retain(|(_, last)| last.producer_id == first.producer_id);
     }
-    if let [(only, _)] = logs[..] { Some(*only) } else { None }
+    if let [(only, _)] = logs[..] {
+        Some(*only)
+    } else {
+        None
+    }
 }
 
 async fn note_borders(

@@ -18,10 +18,15 @@ pub fn are_of_queues(records: &[Record]) -> bool {
         key @ [ENTRY, 0, ..] => key.len() == 17,
         key => key == FENCE_KEY,
     };
-    let is_definition = |record: &Record| matches!(record.key.as_deref(), Some([VHOST..CONTENT, ..]));
-    let has_format = records.iter().any(|record| record.key.as_deref() == Some(&[FORMAT]));
+    let is_definition =
+        |record: &Record| matches!(record.key.as_deref(), Some([VHOST..CONTENT, ..]));
+    let has_format = records
+        .iter()
+        .any(|record| record.key.as_deref() == Some(&[FORMAT]));
     (has_format || records.iter().any(is_telling))
-        && records.iter().all(|one| is_telling(one) || is_definition(one))
+        && records
+            .iter()
+            .all(|one| is_telling(one) || is_definition(one))
 }
 
 #[derive(Default)]
@@ -43,34 +48,61 @@ impl Queues {
         if let Some(original) = record::original_key(&key) {
             (key, value) = (original, value.as_deref().map(record::original));
         }
-        if let Some(QueuePosition { queue, partition, next }) = QueuePosition::read(&key, value.as_deref()) {
+        if let Some(QueuePosition {
+            queue,
+            partition,
+            next,
+        }) = QueuePosition::read(&key, value.as_deref())
+        {
             self.positions.remove(&key[..]);
-            let at = next.map(|(topic_id, offset)| (queue, LogId { topic_id, partition }, offset));
+            let at = next.map(|(topic_id, offset)| {
+                (
+                    queue,
+                    LogId {
+                        topic_id,
+                        partition,
+                    },
+                    offset,
+                )
+            });
             self.positions.extend(at.map(|at| (key.to_vec(), at)));
         }
         // Any version will do, so that a newer queue is not defined twice.
-        match (key.first().copied(), value.filter(|value| !value.is_empty())) {
+        match (
+            key.first().copied(),
+            value.filter(|value| !value.is_empty()),
+        ) {
             (Some(VHOST), _) => drop(self.vhosts_defined.insert(key.to_vec())),
             (Some(EXCHANGE | QUEUE), Some(value)) => {
-                if let Ok((vhost, _, id, _)) = record::read_head(&mut key.slice(1..), &mut value.slice(1..)) {
+                if let Ok((vhost, _, id, _)) =
+                    record::read_head(&mut key.slice(1..), &mut value.slice(1..))
+                {
                     self.defined.insert(id);
                     self.vhosts_used.insert(record::key(VHOST, &[&vhost]));
                 }
             }
-            (Some(ENTRY), Some(_)) => self.with_messages.extend(record::read_id(&mut &key[1..]).ok()),
+            (Some(ENTRY), Some(_)) => self
+                .with_messages
+                .extend(record::read_id(&mut &key[1..]).ok()),
             _ => {}
         }
     }
 
     /// The ids and the new names of the queues whose definitions are lost.
     pub fn undefined(&self) -> impl Iterator<Item = (u64, String)> {
-        self.with_messages.difference(&self.defined).map(|id| (*id, format!("salvaged-{id}")))
+        self.with_messages
+            .difference(&self.defined)
+            .map(|id| (*id, format!("salvaged-{id}")))
     }
 
     /// A batch that defines the lost queues and vhosts again. The queue server would delete their messages.
     pub fn definitions(&self) -> Option<Bytes> {
-        let (mut batch, mut vhosts) = (BatchBuilder::new(BatchOptions::default()), self.vhosts_used.clone());
-        let mut push = |key: &[u8], value: &[u8]| batch.push(self.timestamp, Some(key), Some(value), &[]);
+        let (mut batch, mut vhosts) = (
+            BatchBuilder::new(BatchOptions::default()),
+            self.vhosts_used.clone(),
+        );
+        let mut push =
+            |key: &[u8], value: &[u8]| batch.push(self.timestamp, Some(key), Some(value), &[]);
         for (id, name) in self.undefined() {
             let value = record::queue(id, false, false, false, &Table::default());
             push(&record::key(QUEUE, &["/", &name]), &value);

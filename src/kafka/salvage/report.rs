@@ -71,7 +71,12 @@ pub struct Gap {
 
 impl Report {
     pub(crate) fn lacks(&mut self, topic: &str, partition: PartitionIndex, gaps: &[Gap]) {
-        let missing = |&Gap { from, to }| Missing { topic: topic.to_owned(), partition, from, to };
+        let missing = |&Gap { from, to }| Missing {
+            topic: topic.to_owned(),
+            partition,
+            from,
+            to,
+        };
         self.missing.extend(gaps.iter().map(missing));
     }
 }

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tabmq_base::coded;
 use tabmq_base::config::{InternalTopic, OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC};
-use tabmq_base::types::{BrokerId, LogId, METADATA_TOPIC, Offset, PartitionIndex, TopicId, TopicName};
+use tabmq_base::types::{
+    BrokerId, LogId, METADATA_TOPIC, Offset, PartitionIndex, TopicId, TopicName,
+};
 use tabmq_controller::Resource;
 use tabmq_protocol::batch::BatchHeader;
 use tabmq_protocol::records::{Record, decode_records};
@@ -30,26 +32,45 @@ type Partitions = BTreeMap<PartitionIndex, Log>;
 /// Writes the files of all topics, and returns the rest of the snapshot.
 pub async fn salvage(host: &impl Host, mut survey: Survey) -> Result<Report, Stopped> {
     let is_misnumbered = |id: &LogId, _: &mut Log| !(0..PARTITIONS_MAX).contains(&id.partition.0);
-    let misnumbered = survey.logs.extract_if(.., is_misnumbered).map(|(_, log)| log.spans);
-    survey.orphans.extend(misnumbered.filter(|spans| !spans.is_empty()));
+    let misnumbered = survey
+        .logs
+        .extract_if(.., is_misnumbered)
+        .map(|(_, log)| log.spans);
+    survey
+        .orphans
+        .extend(misnumbered.filter(|spans| !spans.is_empty()));
     survey.place_orphans(host).await?;
     let metadata = Metadata::read(host, &survey).await?;
     let mut topics: BTreeMap<TopicId, Partitions> = BTreeMap::new();
     for (id, log) in survey.logs {
         if log.live_spans().next().is_some() || metadata.partitions.contains_key(&id) {
-            topics.entry(id.topic_id).or_default().insert(id.partition, log);
+            topics
+                .entry(id.topic_id)
+                .or_default()
+                .insert(id.partition, log);
         }
     }
     for id in metadata.partitions.keys() {
-        topics.entry(id.topic_id).or_default().entry(id.partition).or_default();
+        topics
+            .entry(id.topic_id)
+            .or_default()
+            .entry(id.partition)
+            .or_default();
     }
     topics.retain(|id, _| *id != TopicId::METADATA && !metadata.removed.contains(id));
 
-    let mut salvage = Salvage { metadata, topics, sound: survey.sound, ..Salvage::default() };
+    let mut salvage = Salvage {
+        metadata,
+        topics,
+        sound: survey.sound,
+        ..Salvage::default()
+    };
     if salvage.sound.is_empty() || !salvage.metadata.gaps.is_empty() {
         salvage.doubted = &survey.brokers - &salvage.sound;
     }
-    salvage.report.lacks(METADATA_TOPIC, PartitionIndex(0), &salvage.metadata.gaps);
+    salvage
+        .report
+        .lacks(METADATA_TOPIC, PartitionIndex(0), &salvage.metadata.gaps);
     salvage.has_unindexed = salvage.metadata.has_unindexed;
     salvage.read_internal_topics(host).await?;
     salvage.name_topics();
@@ -82,36 +103,62 @@ impl Salvage {
                 Some(name) => InternalTopic::named(name.as_str()).map(|topic| topic.name),
                 None => recognize(host, partitions.values().flat_map(Log::live_spans)).await?,
             };
-            internal.entry(name.unwrap_or_default()).or_default().push(*id);
+            internal
+                .entry(name.unwrap_or_default())
+                .or_default()
+                .push(*id);
         }
         // Real ids first: invented ones are the least.
-        for id in internal.remove(QUEUES_TOPIC).unwrap_or_default().into_iter().rev() {
+        for id in internal
+            .remove(QUEUES_TOPIC)
+            .unwrap_or_default()
+            .into_iter()
+            .rev()
+        {
             match self.metadata.ids.get(&QUEUES_TOPIC.into()) {
                 None => self.metadata.name(id, QUEUES_TOPIC.into()),
-                Some(&topic_id) if is_invented(id) => {
-                    self.join(id, LogId { topic_id, partition: PartitionIndex(0) })
-                }
+                Some(&topic_id) if is_invented(id) => self.join(
+                    id,
+                    LogId {
+                        topic_id,
+                        partition: PartitionIndex(0),
+                    },
+                ),
                 Some(_) => {}
             }
         }
         let readers = [
-            (TRANSACTIONS_TOPIC.name, Coordinators::apply_transaction as fn(&mut Coordinators, Record)),
+            (
+                TRANSACTIONS_TOPIC.name,
+                Coordinators::apply_transaction as fn(&mut Coordinators, Record),
+            ),
             (OFFSETS_TOPIC.name, Coordinators::apply_offset),
             (SHARES_TOPIC.name, Coordinators::apply_share),
         ];
         for (name, apply) in readers {
-            let (mut ids, committing) =
-                (internal.remove(name).unwrap_or_default(), self.coordinators.committing());
+            let (mut ids, committing) = (
+                internal.remove(name).unwrap_or_default(),
+                self.coordinators.committing(),
+            );
             // What an index lacks is newer than what it has.
             ids.sort_by_key(|id| is_invented(*id));
             for topic_id in ids {
                 for (partition, log) in self.topics.remove(&topic_id).unwrap_or_default() {
                     let mut batches = Committed::new(Merge::new(host, &log).await?, &committing);
-                    batches.replay(host, &mut |record| apply(&mut self.coordinators, record)).await?;
+                    batches
+                        .replay(host, &mut |record| apply(&mut self.coordinators, record))
+                        .await?;
                     if name == TRANSACTIONS_TOPIC.name && !batches.merge.gaps.is_empty() {
                         self.coordinators.forget_transactions();
                     }
-                    self.note_losses(name, LogId { topic_id, partition }, &batches.merge);
+                    self.note_losses(
+                        name,
+                        LogId {
+                            topic_id,
+                            partition,
+                        },
+                        &batches.merge,
+                    );
                 }
             }
         }
@@ -120,8 +167,19 @@ impl Salvage {
 
     /// Makes the spans of an invented topic part of a log.
     fn join(&mut self, invented: TopicId, to: LogId) {
-        let spans = self.topics.remove(&invented).unwrap_or_default().into_values().flat_map(|log| log.spans);
-        self.topics.entry(to.topic_id).or_default().entry(to.partition).or_default().spans.extend(spans);
+        let spans = self
+            .topics
+            .remove(&invented)
+            .unwrap_or_default()
+            .into_values()
+            .flat_map(|log| log.spans);
+        self.topics
+            .entry(to.topic_id)
+            .or_default()
+            .entry(to.partition)
+            .or_default()
+            .spans
+            .extend(spans);
     }
 
     fn name_topics(&mut self) {
@@ -135,23 +193,36 @@ impl Salvage {
                 self.metadata.name(id, name.clone());
             }
         }
-        let mut unnamed =
-            Vec::from_iter(self.topics.keys().copied().filter(|id| !self.metadata.names.contains_key(id)));
+        let mut unnamed = Vec::from_iter(
+            self.topics
+                .keys()
+                .copied()
+                .filter(|id| !self.metadata.names.contains_key(id)),
+        );
         let empty = Vec::from_iter(self.topics.iter().flat_map(|(&topic_id, partitions)| {
             let empty = partitions.iter().filter(|(_, log)| log.spans.is_empty());
-            empty.map(move |(&partition, _)| LogId { topic_id, partition })
+            empty.map(move |(&partition, _)| LogId {
+                topic_id,
+                partition,
+            })
         }));
         if let (&[id], &[log]) = (&unnamed[..], &empty[..])
             && is_invented(id)
             && self.metadata.gaps.is_empty()
-            && self.topics[&id].values().flat_map(Log::live_spans).any(|span| span.first == Offset::ZERO)
+            && self.topics[&id]
+                .values()
+                .flat_map(Log::live_spans)
+                .any(|span| span.first == Offset::ZERO)
         {
             self.join(id, log);
             unnamed.clear();
         }
-        let mut names = (1..u32::MAX).map(|number| TopicName::from(format!("salvaged-{number}").as_str()));
+        let mut names =
+            (1..u32::MAX).map(|number| TopicName::from(format!("salvaged-{number}").as_str()));
         for id in unnamed {
-            let Some(topic) = names.find(|name| !self.metadata.ids.contains_key(name)) else { break };
+            let Some(topic) = names.find(|name| !self.metadata.ids.contains_key(name)) else {
+                break;
+            };
             self.report.warnings.push(coded!(
                 "topicUnnamed",
                 "The name of a topic is lost. Its records are in {topic}.",
@@ -163,7 +234,9 @@ impl Salvage {
 
     async fn write_topics(&mut self, host: &impl Host) -> Result<(), Stopped> {
         for (name, topic_id) in self.metadata.ids.clone() {
-            let Some(mut logs) = self.topics.remove(&topic_id) else { continue };
+            let Some(mut logs) = self.topics.remove(&topic_id) else {
+                continue;
+            };
             if name.as_str() == RESTORE_TOPIC {
                 self.report.warnings.push(coded!(
                     "restoreUnfinished",
@@ -171,18 +244,30 @@ impl Salvage {
                 ));
                 continue;
             }
-            let mut configs =
-                self.metadata.configs.remove(&Resource::Topic(name.clone())).unwrap_or_default();
+            let mut configs = self
+                .metadata
+                .configs
+                .remove(&Resource::Topic(name.clone()))
+                .unwrap_or_default();
             if name.as_str() == QUEUES_TOPIC && configs.is_empty() {
                 configs.extend(tabmq_files::journal::topic_configs());
             }
             let (mut partitions, mut replication_factor) = (Vec::new(), 1);
-            for partition in (0..=logs.keys().next_back().map_or(0, |last| last.0)).map(PartitionIndex) {
-                let (id, log) = (LogId { topic_id, partition }, logs.remove(&partition).unwrap_or_default());
-                replication_factor = replication_factor.max(match self.metadata.partitions.get(&id) {
-                    Some(state) => state.replicas.len().saturating_sub(state.removing.len()),
-                    None => BTreeSet::from_iter(log.live_spans().map(|span| span.broker)).len(),
-                });
+            for partition in
+                (0..=logs.keys().next_back().map_or(0, |last| last.0)).map(PartitionIndex)
+            {
+                let (id, log) = (
+                    LogId {
+                        topic_id,
+                        partition,
+                    },
+                    logs.remove(&partition).unwrap_or_default(),
+                );
+                replication_factor =
+                    replication_factor.max(match self.metadata.partitions.get(&id) {
+                        Some(state) => state.replicas.len().saturating_sub(state.removing.len()),
+                        None => BTreeSet::from_iter(log.live_spans().map(|span| span.broker)).len(),
+                    });
                 let entry = self.write_partition(host, name.as_str(), id, &log).await?;
                 self.ends.insert(id, entry.end);
                 partitions.push(entry);
@@ -232,13 +317,15 @@ impl Salvage {
             && let Ok(header) = BatchHeader::parse(&batch)
         {
             writer.push(host, &header, &batch).await?;
-            self.report.warnings.extend(self.queues.undefined().map(|(_, queue)| {
-                coded!(
-                    "queueUnnamed",
-                    "The definition of a queue is lost. Its messages are in {queue}.",
-                    queue
-                )
-            }));
+            self.report
+                .warnings
+                .extend(self.queues.undefined().map(|(_, queue)| {
+                    coded!(
+                        "queueUnnamed",
+                        "The definition of a queue is lost. Its messages are in {queue}.",
+                        queue
+                    )
+                }));
         }
         self.note_losses(topic, id, &batches.merge);
         writer.finish(host).await
@@ -247,44 +334,84 @@ impl Salvage {
     fn note_losses(&mut self, topic: &str, id: LogId, merge: &Merge<'_>) {
         self.report.lacks(topic, id.partition, &merge.gaps);
         self.has_unindexed |= merge.has_unindexed;
-        let Some(state) = self.metadata.partitions.get(&id) else { return };
+        let Some(state) = self.metadata.partitions.get(&id) else {
+            return;
+        };
         let in_sync = [&state.isr[..], &state.elr, &state.last_known_elr].concat();
         if !in_sync.iter().any(|broker| self.sound.contains(broker)) {
-            self.doubted.extend(state.replicas.iter().filter(|broker| !self.sound.contains(broker)));
+            self.doubted.extend(
+                state
+                    .replicas
+                    .iter()
+                    .filter(|broker| !self.sound.contains(broker)),
+            );
             // Most partitions of an internal topic never had a record.
-            if merge.end == Offset::ZERO && merge.gaps.is_empty() && InternalTopic::named(topic).is_none() {
-                self.report.lacks(topic, id.partition, &[Gap { from: Offset::ZERO, to: None }]);
+            if merge.end == Offset::ZERO
+                && merge.gaps.is_empty()
+                && InternalTopic::named(topic).is_none()
+            {
+                self.report.lacks(
+                    topic,
+                    id.partition,
+                    &[Gap {
+                        from: Offset::ZERO,
+                        to: None,
+                    }],
+                );
             }
         }
     }
 
     /// The topic of a reader's position, and its offset. Beyond the end, the reader would skip new records.
     fn position(&self, log: LogId, offset: Offset) -> Option<(String, Offset)> {
-        let (name, end) = (self.metadata.names.get(&log.topic_id)?, self.ends.get(&log)?);
+        let (name, end) = (
+            self.metadata.names.get(&log.topic_id)?,
+            self.ends.get(&log)?,
+        );
         (offset >= Offset::ZERO).then(|| (name.to_string(), offset.min(*end)))
     }
 
     fn add_groups(&mut self) {
-        let consumers = self.coordinators.offsets.iter().filter_map(|((group, topic, partition), value)| {
-            let value = value.as_ref()?;
-            let topic_id = value.topic_id.or_else(|| self.metadata.ids.get(topic).copied())?;
-            Some((
-                group,
-                "consumer",
-                LogId { topic_id, partition: *partition },
-                value.offset,
-                value.metadata.as_str(),
-            ))
-        });
+        let consumers =
+            self.coordinators
+                .offsets
+                .iter()
+                .filter_map(|((group, topic, partition), value)| {
+                    let value = value.as_ref()?;
+                    let topic_id = value
+                        .topic_id
+                        .or_else(|| self.metadata.ids.get(topic).copied())?;
+                    Some((
+                        group,
+                        "consumer",
+                        LogId {
+                            topic_id,
+                            partition: *partition,
+                        },
+                        value.offset,
+                        value.metadata.as_str(),
+                    ))
+                });
         let shares = self.coordinators.shares.iter();
         let shares = shares.filter_map(|(key, state)| {
-            Some((&key.group, "share", key.log, Offset(state.as_ref()?.start), ""))
+            Some((
+                &key.group,
+                "share",
+                key.log,
+                Offset(state.as_ref()?.start),
+                "",
+            ))
         });
-        let new =
-            |group: &String, r#type| GroupEntry { group: group.clone(), r#type, ..GroupEntry::default() };
+        let new = |group: &String, r#type| GroupEntry {
+            group: group.clone(),
+            r#type,
+            ..GroupEntry::default()
+        };
         let mut groups = BTreeMap::new();
         for (group, kind, log, offset, metadata) in consumers.chain(shares) {
-            let Some((topic, offset)) = self.position(log, offset) else { continue };
+            let Some((topic, offset)) = self.position(log, offset) else {
+                continue;
+            };
             let entry = groups.entry(group).or_insert_with(|| new(group, kind));
             if !metadata.is_empty() {
                 entry
@@ -293,11 +420,23 @@ impl Salvage {
                     .or_default()
                     .insert(log.partition.to_string(), metadata.to_owned());
             }
-            entry.offsets.entry(topic).or_default().insert(log.partition.to_string(), offset);
+            entry
+                .offsets
+                .entry(topic)
+                .or_default()
+                .insert(log.partition.to_string(), offset);
         }
-        for (resource, configs) in self.metadata.configs.iter().filter(|(_, configs)| !configs.is_empty()) {
+        for (resource, configs) in self
+            .metadata
+            .configs
+            .iter()
+            .filter(|(_, configs)| !configs.is_empty())
+        {
             if let Resource::Group(group) = resource {
-                groups.entry(group).or_insert_with(|| new(group, "consumer")).configs = configs.clone();
+                groups
+                    .entry(group)
+                    .or_insert_with(|| new(group, "consumer"))
+                    .configs = configs.clone();
             }
         }
         self.report.groups = groups.into_values().collect();
@@ -306,7 +445,12 @@ impl Salvage {
     fn finish(mut self) -> Report {
         for &(queue, log, offset) in self.queues.positions.values() {
             if let Some((topic, offset)) = self.position(log, offset) {
-                self.report.positions.push(Position { queue, topic, partition: log.partition, offset });
+                self.report.positions.push(Position {
+                    queue,
+                    topic,
+                    partition: log.partition,
+                    offset,
+                });
             }
         }
         if self.has_unindexed && self.doubted.is_empty() {

@@ -66,7 +66,11 @@ impl Survey {
     }
 
     pub(crate) fn add_row(&mut self, broker: BrokerId, log: LogId, row: SegmentRow) {
-        self.log(log).rows.entry(broker).or_default().insert(row.base, row.bytes);
+        self.log(log)
+            .rows
+            .entry(broker)
+            .or_default()
+            .insert(row.base, row.bytes);
     }
 
     /// Reads a broker's checkpoint (`replica/maintenance/checkpoint.rs`).
@@ -92,29 +96,52 @@ impl Survey {
 impl Log {
     /// The undamaged segment rows of each replica, ascending.
     pub fn segments(&self) -> BTreeMap<BrokerId, Vec<DecodedRow>> {
-        let decode =
-            |(base, bytes): (&Offset, &Bytes)| decode_row(&SegmentRow { base: *base, bytes: bytes.clone() });
-        self.rows.iter().map(|(broker, rows)| (*broker, rows.iter().filter_map(decode).collect())).collect()
+        let decode = |(base, bytes): (&Offset, &Bytes)| {
+            decode_row(&SegmentRow {
+                base: *base,
+                bytes: bytes.clone(),
+            })
+        };
+        self.rows
+            .iter()
+            .map(|(broker, rows)| (*broker, rows.iter().filter_map(decode).collect()))
+            .collect()
     }
 
     /// The end that a replica's row states for its segment.
     pub fn segment_end(&self, broker: BrokerId, base: Offset) -> Option<Offset> {
-        row_end(&SegmentRow { base, bytes: self.rows.get(&broker)?.get(&base)?.clone() })
+        row_end(&SegmentRow {
+            base,
+            bytes: self.rows.get(&broker)?.get(&base)?.clone(),
+        })
     }
 
     /// The log start offset.
     pub fn start(&self) -> Offset {
-        self.segments().values().flatten().map(|row| row.log_start).max().unwrap_or_default()
+        self.segments()
+            .values()
+            .flatten()
+            .map(|row| row.log_start)
+            .max()
+            .unwrap_or_default()
     }
 
     pub fn live_spans(&self) -> impl Iterator<Item = &Span> {
-        self.spans.iter().filter(|span| span.standing != Standing::Deleted)
+        self.spans
+            .iter()
+            .filter(|span| span.standing != Standing::Deleted)
     }
 }
 
 impl Span {
     pub fn in_memory(broker: BrokerId, Chunk { base, bytes }: Chunk, standing: Standing) -> Span {
-        Span { broker, first: base, last: base, standing, place: Place::Memory(bytes) }
+        Span {
+            broker,
+            first: base,
+            last: base,
+            standing,
+            place: Place::Memory(bytes),
+        }
     }
 
     pub async fn chunks(&self, host: &impl Host) -> Result<Vec<Chunk>, Stopped> {
@@ -123,12 +150,19 @@ impl Span {
                 let mut bytes = Vec::from(host.read(*blob, range.clone()).await?);
                 // The chunk in which a short file ends keeps its size, which tells if it had more batches.
                 bytes.resize(range.len(), 0);
-                chunks_in(&bytes.into(), self.first).into_iter().map(|(chunk, _)| chunk).collect()
+                chunks_in(&bytes.into(), self.first)
+                    .into_iter()
+                    .map(|(chunk, _)| chunk)
+                    .collect()
             }
-            Place::Row(blob) => {
-                unbundle(&[Chunk { base: self.first, bytes: host.read(*blob, WHOLE).await? }])
-            }
-            Place::Memory(bytes) => vec![Chunk { base: self.first, bytes: bytes.clone() }],
+            Place::Row(blob) => unbundle(&[Chunk {
+                base: self.first,
+                bytes: host.read(*blob, WHOLE).await?,
+            }]),
+            Place::Memory(bytes) => vec![Chunk {
+                base: self.first,
+                bytes: bytes.clone(),
+            }],
         })
     }
 
@@ -137,8 +171,13 @@ impl Span {
         for chunk in self.chunks(host).await? {
             contents.add(&chunk, must_be_sealed);
         }
-        if contents.batches.last().is_none_or(|batch| batch.header.base_offset < self.last) {
-            (contents.end_min, contents.is_damaged) = (contents.end_min.max(self.last.plus(1)), true);
+        if contents
+            .batches
+            .last()
+            .is_none_or(|batch| batch.header.base_offset < self.last)
+        {
+            (contents.end_min, contents.is_damaged) =
+                (contents.end_min.max(self.last.plus(1)), true);
         }
         Ok(contents)
     }

@@ -51,7 +51,10 @@ fn batch(offset: i64, epoch: i32, value: impl AsRef<[u8]>) -> Vec<u8> {
 /// A batch for each letter, from offset 0. A capital is in a transaction, which `+` commits and `-` aborts.
 fn batches(letters: &str) -> Vec<Vec<u8>> {
     let each = |(offset, letter): (i64, u8)| {
-        let marker = TxnMarker { commit: letter == b'+', coordinator_epoch: 0 };
+        let marker = TxnMarker {
+            commit: letter == b'+',
+            coordinator_epoch: 0,
+        };
         let mut batch = match letter {
             b'+' | b'-' => placed(&marker.batch(5, PRODUCER, ProducerEpoch(0)), offset, 1),
             _ => batch(offset, 1, [letter]),
@@ -65,16 +68,30 @@ fn batches(letters: &str) -> Vec<Vec<u8>> {
 }
 
 fn sealed(batches: &[Vec<u8>]) -> Chunk {
-    let sums = batches.iter().flat_map(|batch| crc32c(&batch[..17]).to_be_bytes()).collect();
-    let bytes =
-        [batches.concat(), sums, (batches.len() as u32).to_be_bytes().into(), b"SEAL".into()].concat();
-    Chunk { base: BatchHeader::parse(&batches[0]).unwrap().base_offset, bytes: bytes.into() }
+    let sums = batches
+        .iter()
+        .flat_map(|batch| crc32c(&batch[..17]).to_be_bytes())
+        .collect();
+    let bytes = [
+        batches.concat(),
+        sums,
+        (batches.len() as u32).to_be_bytes().into(),
+        b"SEAL".into(),
+    ]
+    .concat();
+    Chunk {
+        base: BatchHeader::parse(&batches[0]).unwrap().base_offset,
+        bytes: bytes.into(),
+    }
 }
 
 fn flipped(chunk: &Chunk, bit: usize) -> Chunk {
     let mut bytes = chunk.bytes.to_vec();
     bytes[bit / 8] ^= 1 << (bit % 8);
-    Chunk { base: chunk.base, bytes: bytes.into() }
+    Chunk {
+        base: chunk.base,
+        bytes: bytes.into(),
+    }
 }
 
 fn damaged(mut batches: Vec<Vec<u8>>, at: usize) -> Chunk {
@@ -90,9 +107,19 @@ fn segment(base: i64) -> Segment {
 fn log_of(replicas: &[&[Chunk]]) -> Log {
     let mut log = Log::default();
     for (broker, chunks) in (1..10).map(BrokerId).zip(replicas) {
-        log.rows.insert(broker, [(Offset::ZERO, segment(0).encode(false, Offset::ZERO, &[]).bytes)].into());
-        log.spans
-            .extend(chunks.iter().map(|chunk| Span::in_memory(broker, chunk.clone(), Standing::Indexed)));
+        log.rows.insert(
+            broker,
+            [(
+                Offset::ZERO,
+                segment(0).encode(false, Offset::ZERO, &[]).bytes,
+            )]
+            .into(),
+        );
+        log.spans.extend(
+            chunks
+                .iter()
+                .map(|chunk| Span::in_memory(broker, chunk.clone(), Standing::Indexed)),
+        );
     }
     log
 }
@@ -100,12 +127,20 @@ fn log_of(replicas: &[&[Chunk]]) -> Log {
 /// The values, and then each gap.
 fn saved_with(log: &Log, committing: &BTreeSet<ProducerId>) -> String {
     let read = async {
-        let (mut batches, mut values) =
-            (Committed::new(Merge::new(&NoFiles, log).await?, committing), Vec::new());
-        batches.replay(&NoFiles, &mut |record| values.extend(record.value.unwrap())).await?;
+        let (mut batches, mut values) = (
+            Committed::new(Merge::new(&NoFiles, log).await?, committing),
+            Vec::new(),
+        );
+        batches
+            .replay(&NoFiles, &mut |record| values.extend(record.value.unwrap()))
+            .await?;
         let mut words = vec![String::from_utf8_lossy(&values).into_owned()];
         for gap in batches.merge.gaps {
-            words.push(format!("{}..{}", gap.from, gap.to.map(|to| to.to_string()).unwrap_or_default()));
+            words.push(format!(
+                "{}..{}",
+                gap.from,
+                gap.to.map(|to| to.to_string()).unwrap_or_default()
+            ));
         }
         Ok::<_, Stopped>(words.join(" "))
     };
@@ -126,7 +161,11 @@ fn any_flipped_bit_costs_at_most_its_batch_and_nothing_beside_a_replica() {
         let found = saved(&[&[flipped(&chunk, bit)]]);
         let without = ["bc 0..1", "ac 1..2", "ab 2..", "abc"][bit / 8 / size];
         assert!(found == "abc" || found == without, "bit {bit}: {found}");
-        assert_eq!(saved(&[&[flipped(&chunk, bit)], std::slice::from_ref(&chunk)]), "abc", "bit {bit}");
+        assert_eq!(
+            saved(&[&[flipped(&chunk, bit)], std::slice::from_ref(&chunk)]),
+            "abc",
+            "bit {bit}"
+        );
     }
 }
 
@@ -134,14 +173,23 @@ fn any_flipped_bit_costs_at_most_its_batch_and_nothing_beside_a_replica() {
 fn a_chunk_that_is_cut_anywhere_keeps_its_whole_batches_and_reports_the_rest() {
     let (chunk, size) = (sealed(&batches("abc")), batches("a")[0].len());
     for end in 0..3 * size {
-        let (cut, whole) = (Chunk { base: chunk.base, bytes: chunk.bytes.slice(..end) }, end / size);
+        let (cut, whole) = (
+            Chunk {
+                base: chunk.base,
+                bytes: chunk.bytes.slice(..end),
+            },
+            end / size,
+        );
         assert_eq!(saved(&[&[cut]]), format!("{} {whole}..", &"abc"[..whole]));
     }
 }
 
 #[test]
 fn chunks_without_seals_are_read() {
-    let mut log = log_of(&[&[Chunk { base: Offset::ZERO, bytes: batches("abc").concat().into() }]]);
+    let mut log = log_of(&[&[Chunk {
+        base: Offset::ZERO,
+        bytes: batches("abc").concat().into(),
+    }]]);
     log.rows.clear();
     assert_eq!(saved_with(&log, &BTreeSet::new()), "abc");
 }
@@ -154,13 +202,21 @@ fn a_batch_in_the_value_of_a_damaged_one_is_no_record() {
 
 #[test]
 fn replicas_fill_each_others_gaps() {
-    assert_eq!(saved(&[&[damaged(batches("abcd"), 1)], &[damaged(batches("abc"), 2)]]), "abcd");
+    assert_eq!(
+        saved(&[
+            &[damaged(batches("abcd"), 1)],
+            &[damaged(batches("abc"), 2)]
+        ]),
+        "abcd"
+    );
 }
 
 #[test]
 fn the_latest_epoch_wins_over_a_longer_log_even_where_it_is_damaged() {
-    let (old, new) =
-        ([sealed(&batches("abcde"))], vec![batch(0, 1, "a"), batch(1, 2, "x"), batch(2, 2, "y")]);
+    let (old, new) = (
+        [sealed(&batches("abcde"))],
+        vec![batch(0, 1, "a"), batch(1, 2, "x"), batch(2, 2, "y")],
+    );
     assert_eq!(saved(&[&old, &[sealed(&new)]]), "axy");
     assert_eq!(saved(&[&[sealed(&new)], &old]), "axy");
     assert_eq!(saved(&[&old, &[damaged(new, 1)]]), "ay 1..2");
@@ -182,11 +238,22 @@ fn a_lost_marker_commits_nothing_and_a_lost_batch_aborts_nothing() {
 #[test]
 fn what_compaction_has_removed_is_neither_missing_nor_taken_from_a_stale_replica() {
     let all = batches("abcde");
-    let mut log = log_of(&[&[sealed(&all[..1])], &[1, 3, 4].map(|at| sealed(&all[at..=at]))]);
-    let mut clean = Segment { sparse: true, cleaned_to: Some(Offset(4)), ..segment(0) };
+    let mut log = log_of(&[
+        &[sealed(&all[..1])],
+        &[1, 3, 4].map(|at| sealed(&all[at..=at])),
+    ]);
+    let mut clean = Segment {
+        sparse: true,
+        cleaned_to: Some(Offset(4)),
+        ..segment(0)
+    };
     clean.facts.size_bytes = 2 * all[0].len() as u64;
-    let rows = [clean.encode(true, Offset::ZERO, &[]), segment(4).encode(false, Offset::ZERO, &[])];
-    log.rows.insert(BrokerId(2), rows.map(|row| (row.base, row.bytes)).into());
+    let rows = [
+        clean.encode(true, Offset::ZERO, &[]),
+        segment(4).encode(false, Offset::ZERO, &[]),
+    ];
+    log.rows
+        .insert(BrokerId(2), rows.map(|row| (row.base, row.bytes)).into());
     assert_eq!(saved_with(&log, &BTreeSet::new()), "bde");
     log.spans.remove(2);
     assert_eq!(saved_with(&log, &BTreeSet::new()), "abe 2..4");
@@ -196,11 +263,22 @@ fn what_compaction_has_removed_is_neither_missing_nor_taken_from_a_stale_replica
 fn a_row_s_end_reveals_what_is_lost_together_with_the_next_row() {
     let all = batches("abcde");
     let mut log = log_of(&[&[0, 4].map(|at| sealed(&all[at..=at]))]);
-    let mut clean = Segment { sparse: true, cleaned_to: Some(Offset(2)), ..segment(0) };
+    let mut clean = Segment {
+        sparse: true,
+        cleaned_to: Some(Offset(2)),
+        ..segment(0)
+    };
     clean.facts.size_bytes = all[0].len() as u64;
     // Version 5 adds the end.
-    let body = [&clean.encode(true, Offset::ZERO, &[]).bytes[5..], &2i64.to_be_bytes()].concat();
-    let first = (Offset::ZERO, Bytes::from([&[5][..], &crc32c(&body).to_be_bytes(), &body].concat()));
+    let body = [
+        &clean.encode(true, Offset::ZERO, &[]).bytes[5..],
+        &2i64.to_be_bytes(),
+    ]
+    .concat();
+    let first = (
+        Offset::ZERO,
+        Bytes::from([&[5][..], &crc32c(&body).to_be_bytes(), &body].concat()),
+    );
     let last = (Offset(4), segment(4).encode(false, Offset::ZERO, &[]).bytes);
     log.rows.insert(BrokerId(1), [first.clone(), last].into());
     assert_eq!(saved_with(&log, &BTreeSet::new()), "ae 2..4");

@@ -26,7 +26,15 @@ pub struct Writer<'a> {
 impl<'a> Writer<'a> {
     pub fn new(topic: &'a str, partition: PartitionIndex, log_start: Offset) -> Self {
         let (entry, epoch, base, file) = Default::default();
-        Writer { topic, partition, log_start, entry, epoch, base, file }
+        Writer {
+            topic,
+            partition,
+            log_start,
+            entry,
+            epoch,
+            base,
+            file,
+        }
     }
 
     /// Adds a batch, behind the others even if its offset is lower. That of a transaction becomes an ordinary one.
@@ -53,7 +61,11 @@ impl<'a> Writer<'a> {
         set_base_offset(copy, base);
         set_leader_epoch(copy, self.epoch);
         if let Some(producer) = header.producer_id.filter(|_| header.is_transactional()) {
-            set_producer(copy, (producer, header.producer_epoch, header.base_sequence), false);
+            set_producer(
+                copy,
+                (producer, header.producer_epoch, header.base_sequence),
+                false,
+            );
         }
         self.entry.end = base.plus(i64::from(header.last_offset_delta) + 1);
         self.entry.records += header.record_count as u64;
@@ -66,15 +78,22 @@ impl<'a> Writer<'a> {
             [self.base, self.entry.start, self.entry.end] = [self.log_start; 3];
         }
         self.write_log(host).await?;
-        self.write(host, "leader-epoch-checkpoint", NO_EPOCHS).await?;
+        self.write(host, "leader-epoch-checkpoint", NO_EPOCHS)
+            .await?;
         Ok(self.entry)
     }
 
     async fn write_log(&self, host: &impl Host) -> Result<(), Stopped> {
-        self.write(host, &format!("{:020}.log", self.base.0), &self.file).await
+        self.write(host, &format!("{:020}.log", self.base.0), &self.file)
+            .await
     }
 
     async fn write(&self, host: &impl Host, name: &str, bytes: &[u8]) -> Result<(), Stopped> {
-        host.write(self.topic, &format!("{}-{}/{name}", self.topic, self.partition), bytes).await
+        host.write(
+            self.topic,
+            &format!("{}-{}/{name}", self.topic, self.partition),
+            bytes,
+        )
+        .await
     }
 }

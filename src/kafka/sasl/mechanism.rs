@@ -11,8 +11,11 @@ pub enum Mechanism {
 
 impl Mechanism {
     /// In the order in which a broker lists them.
-    pub const ALL: [Self; 3] =
-        [Self::Plain, Self::Scram(ScramMechanism::Sha256), Self::Scram(ScramMechanism::Sha512)];
+    pub const ALL: [Self; 3] = [
+        Self::Plain,
+        Self::Scram(ScramMechanism::Sha256),
+        Self::Scram(ScramMechanism::Sha512),
+    ];
 
     /// Its name in SaslHandshake.
     pub fn name(self) -> &'static str {

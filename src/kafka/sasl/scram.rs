@@ -31,8 +31,12 @@ impl ScramMechanism {
     pub fn salted_password(self, password: &Secret, salt: &[u8], iterations: u32) -> Secret {
         let password = password.expose();
         match self {
-            Self::Sha256 => Secret::new(pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(password, salt, iterations)),
-            Self::Sha512 => Secret::new(pbkdf2::pbkdf2_hmac_array::<Sha512, 64>(password, salt, iterations)),
+            Self::Sha256 => Secret::new(pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(
+                password, salt, iterations,
+            )),
+            Self::Sha512 => Secret::new(pbkdf2::pbkdf2_hmac_array::<Sha512, 64>(
+                password, salt, iterations,
+            )),
         }
     }
 
@@ -47,7 +51,10 @@ impl ScramMechanism {
     /// The attribute `p` of the client's last message, before base64.
     pub fn client_proof(self, salted_password: &Secret, auth_message: &[u8]) -> Vec<u8> {
         let client_key = self.client_key(salted_password);
-        xor(&client_key, &self.hmac(&self.hash(&client_key), auth_message))
+        xor(
+            &client_key,
+            &self.hmac(&self.hash(&client_key), auth_message),
+        )
     }
 
     /// Whether the author of `proof` knows the password.
@@ -128,11 +135,16 @@ mod tests {
     fn the_example_of_rfc_7677_has_its_proof_and_signature() {
         let nonce = "rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
         let salt = "W22ZaJ0SNY7soEsUEjb6gQ==";
-        let message = format!("n=user,r=rOprNGfwEbeRWgbNEkqO,r={nonce},s={salt},i=4096,c=biws,r={nonce}");
+        let message =
+            format!("n=user,r=rOprNGfwEbeRWgbNEkqO,r={nonce},s={salt},i=4096,c=biws,r={nonce}");
         let (scram, message) = (ScramMechanism::Sha256, message.as_bytes());
-        let salted = scram.salted_password(&Secret::new("pencil"), &from_base64(salt).unwrap(), 4096);
+        let salted =
+            scram.salted_password(&Secret::new("pencil"), &from_base64(salt).unwrap(), 4096);
         let (keys, proof) = (scram.keys(&salted), scram.client_proof(&salted, message));
-        assert_eq!(to_base64(&proof), "dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=");
+        assert_eq!(
+            to_base64(&proof),
+            "dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ="
+        );
         assert_eq!(
             to_base64(scram.server_signature(&keys, message).expose()),
             "6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="

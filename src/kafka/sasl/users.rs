@@ -50,7 +50,10 @@ impl ConfiguredUsers {
     /// `salt_key` must be cryptographically random. Brokers with the same key name the same salts, so that a client needs
     /// to derive its keys only once.
     pub fn new(passwords: impl IntoIterator<Item = (String, Secret)>, salt_key: Secret) -> Self {
-        let mut users = Self { users: SortedMap::new(), salt_key };
+        let mut users = Self {
+            users: SortedMap::new(),
+            salt_key,
+        };
         for (name, password) in passwords {
             for mechanism in Mechanism::ALL {
                 users.set_password(&name, mechanism, password.clone());
@@ -78,7 +81,12 @@ impl ConfiguredUsers {
     }
 
     /// The iterations of a user's credential, if there is one after `changes`.
-    pub fn iterations(&self, changes: &Changes, name: &str, mechanism: ScramMechanism) -> Option<u32> {
+    pub fn iterations(
+        &self,
+        changes: &Changes,
+        name: &str,
+        mechanism: ScramMechanism,
+    ) -> Option<u32> {
         match change_of(changes, name, mechanism) {
             Some(Change::Set(credential)) => Some(credential.iterations),
             Some(Change::Deleted) => None,
@@ -95,23 +103,33 @@ impl ConfiguredUsers {
     /// All users that have one.
     pub fn with_credentials<'a>(&'a self, changes: &'a Changes) -> SortedSet<&'a str> {
         let names = self.users.keys().chain(changes.keys()).map(String::as_str);
-        names.filter(|name| self.has_credential(changes, name)).collect()
+        names
+            .filter(|name| self.has_credential(changes, name))
+            .collect()
     }
 
     /// Derives a user's keys, which takes milliseconds. Returns false if there was nothing to do.
     pub fn derive_keys(&mut self, name: &str, mechanism: ScramMechanism) -> bool {
         let salt = self.salt(name, mechanism);
-        let Some(user) = self.users.get_mut(name).filter(|user| !user.keys.contains_key(&mechanism)) else {
+        let Some(user) = self
+            .users
+            .get_mut(name)
+            .filter(|user| !user.keys.contains_key(&mechanism))
+        else {
             return false;
         };
-        let Some(password) = user.scram.get(&mechanism) else { return false };
+        let Some(password) = user.scram.get(&mechanism) else {
+            return false;
+        };
         let salted = mechanism.salted_password(password, &salt, ITERATIONS_MIN);
         user.keys.insert(mechanism, mechanism.keys(&salted));
         true
     }
 
     pub(crate) fn has_scram(&self, name: &str, mechanism: ScramMechanism) -> bool {
-        self.users.get(name).is_some_and(|user| user.scram.contains_key(&mechanism))
+        self.users
+            .get(name)
+            .is_some_and(|user| user.scram.contains_key(&mechanism))
     }
 
     pub(crate) fn keys(&self, name: &str, mechanism: ScramMechanism) -> Option<&Keys> {
@@ -133,6 +151,10 @@ impl ConfiguredUsers {
 }
 
 /// The stored change of one credential.
-pub fn change_of<'a>(changes: &'a Changes, name: &str, mechanism: ScramMechanism) -> Option<&'a Change> {
+pub fn change_of<'a>(
+    changes: &'a Changes,
+    name: &str,
+    mechanism: ScramMechanism,
+) -> Option<&'a Change> {
     changes.get(name)?.get(&mechanism)
 }

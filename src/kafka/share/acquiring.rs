@@ -59,9 +59,15 @@ impl Shares {
             if is_full || reads == READS_MAX || (left <= 0 && bytes >= fetch.bytes_min) {
                 break;
             }
-            let Some(shared) = self.partitions.get_mut(key) else { continue };
-            let Some(records) = &mut shared.records else { continue };
-            let Some(position) = records.position(&shared.config) else { continue };
+            let Some(shared) = self.partitions.get_mut(key) else {
+                continue;
+            };
+            let Some(records) = &mut shared.records else {
+                continue;
+            };
+            let Some(position) = records.position(&shared.config) else {
+                continue;
+            };
             let (until, count) = records.reach(left.max(0), &shared.config);
             let demand = Demand {
                 until,
@@ -79,15 +85,24 @@ impl Shares {
             bytes += stretch.bytes;
             is_full = stretch.is_full || bytes >= fetch.bytes_max;
             // What follows a record that comes again is mostly with other members, and not worth a read.
-            let lacks = stretch.lacking > 0 && (stretch.bytes == 0 || stretch.next >= records.end());
+            let lacks =
+                stretch.lacking > 0 && (stretch.bytes == 0 || stretch.next >= records.end());
             let is_short = (lacks || bytes < fetch.bytes_min) && stretch.next < *end && !is_full;
-            let wanted = shared.cache.bytes_for(stretch.lacking).max(fetch.bytes_min.saturating_sub(bytes));
+            let wanted = shared
+                .cache
+                .bytes_for(stretch.lacking)
+                .max(fetch.bytes_min.saturating_sub(bytes));
             let waits = is_short
-                && (shared.is_reading || (may_read && self.read_shared(cx, key, stretch.next, wanted)));
+                && (shared.is_reading
+                    || (may_read && self.read_shared(cx, key, stretch.next, wanted)));
             reads += usize::from(waits);
             left -= (if waits { *end } else { stretch.next } - position).clamp(0, count);
             if stretch.bytes > 0 {
-                offers.push(Offer { key: key.clone(), position, stretch });
+                offers.push(Offer {
+                    key: key.clone(),
+                    position,
+                    stretch,
+                });
             }
         }
         if reads > 0 {
@@ -109,19 +124,31 @@ impl Shares {
     ) -> Vec<(ShareKey, i64)> {
         let (mut cached, mut others) = (Vec::new(), Vec::new());
         let has_spare = self.cached_bytes <= SPARE_BYTES;
-        let Some(session) = self.sessions.get_mut(member) else { return Vec::new() };
-        let mut logs: Vec<LogId> = std::mem::take(&mut session.candidates).into_iter().collect();
+        let Some(session) = self.sessions.get_mut(member) else {
+            return Vec::new();
+        };
+        let mut logs: Vec<LogId> = std::mem::take(&mut session.candidates)
+            .into_iter()
+            .collect();
         let before = logs.partition_point(|log| Some(*log) < fetch.first);
         logs.rotate_left(before);
         let (group, mut stay) = (member.0.as_str(), Vec::new());
         for log in logs {
-            let Some((_, _, high_watermark)) = cx.replicas.led(log).filter(|_| !fetch.skipped.contains(&log))
+            let Some((_, _, high_watermark)) = cx
+                .replicas
+                .led(log)
+                .filter(|_| !fetch.skipped.contains(&log))
             else {
                 stay.push(log);
                 continue;
             };
-            let Some(shared) = self.shared(cx, group, log) else { continue };
-            let key = || ShareKey { group: group.to_owned(), log };
+            let Some(shared) = self.shared(cx, group, log) else {
+                continue;
+            };
+            let key = || ShareKey {
+                group: group.to_owned(),
+                log,
+            };
             let Some(records) = &shared.records else {
                 if !shared.is_asking && shared.retry_at.is_none_or(|at| at <= cx.turn.now) {
                     self.ask_state(cx, &key());
@@ -129,9 +156,22 @@ impl Shares {
                 }
                 continue;
             };
-            if let Some(position) = records.position(&shared.config).filter(|at| *at < high_watermark.0) {
-                let is_cached = || shared.cache.stretch(position, Demand::until(position + 1)).bytes > 0;
-                let list = if !has_spare && is_cached() { &mut cached } else { &mut others };
+            if let Some(position) = records
+                .position(&shared.config)
+                .filter(|at| *at < high_watermark.0)
+            {
+                let is_cached = || {
+                    shared
+                        .cache
+                        .stretch(position, Demand::until(position + 1))
+                        .bytes
+                        > 0
+                };
+                let list = if !has_spare && is_cached() {
+                    &mut cached
+                } else {
+                    &mut others
+                };
                 list.push((key(), high_watermark.0));
                 stay.push(log);
             }
@@ -154,17 +194,36 @@ impl Shares {
         let mut left = fetch.records_max;
         let mut has_changed = false;
         let reads_ahead = self.cached_bytes <= SPARE_BYTES;
-        for Offer { key, position, stretch } in offers {
+        for Offer {
+            key,
+            position,
+            stretch,
+        } in offers
+        {
             if left <= 0 {
                 break;
             }
             self.touch(&key);
-            let Some(shared) = self.partitions.get_mut(&key) else { continue };
-            let Some(records) = &mut shared.records else { continue };
+            let Some(shared) = self.partitions.get_mut(&key) else {
+                continue;
+            };
+            let Some(records) = &mut shared.records else {
+                continue;
+            };
             let (config, exactly, together) = (&shared.config, fetch.exactly, fetch.batch_size);
-            let offsets: Vec<(i64, i64)> =
-                shared.cache.batches(&stretch).map(|span| (span.first, span.last)).collect();
-            let wanted = Wanted { now, member, config, records: left, exactly, together };
+            let offsets: Vec<(i64, i64)> = shared
+                .cache
+                .batches(&stretch)
+                .map(|span| (span.first, span.last))
+                .collect();
+            let wanted = Wanted {
+                now,
+                member,
+                config,
+                records: left,
+                exactly,
+                together,
+            };
             let acquired = records.acquire(wanted, position, &offsets);
             has_changed |= !acquired.is_empty() || records.position(config) != Some(position);
             let count: i64 = acquired.iter().map(|one| one.last - one.first + 1).sum();
@@ -177,13 +236,23 @@ impl Shares {
                 let at = acquired.partition_point(|one| one.last < span.first);
                 acquired.get(at).is_some_and(|one| one.first <= span.last)
             });
-            let bytes = match needed.map(|span| span.batch.clone()).collect::<Vec<Bytes>>().as_slice() {
+            let bytes = match needed
+                .map(|span| span.batch.clone())
+                .collect::<Vec<Bytes>>()
+                .as_slice()
+            {
                 [one] => one.clone(),
                 several => several.concat().into(),
             };
-            fetch.found.push(Found { log: key.log, records: bytes, acquired });
+            fetch.found.push(Found {
+                log: key.log,
+                records: bytes,
+                acquired,
+            });
             let end = records.end();
-            let ahead = shared.cache.stretch(end, Demand::until(end.saturating_add(2 * count)));
+            let ahead = shared
+                .cache
+                .stretch(end, Demand::until(end.saturating_add(2 * count)));
             let wanted = shared.cache.bytes_for(count);
             if reads_ahead && ahead.lacking > 0 {
                 self.read_shared(cx, &key, ahead.next, wanted);
@@ -194,10 +263,20 @@ impl Shares {
     }
 
     /// Begins to read about `bytes` of a partition into its cache. False if there is nothing to read, or not now.
-    fn read_shared(&mut self, cx: &mut Context<'_>, key: &ShareKey, from: i64, bytes: usize) -> bool {
+    fn read_shared(
+        &mut self,
+        cx: &mut Context<'_>,
+        key: &ShareKey,
+        from: i64,
+        bytes: usize,
+    ) -> bool {
         let now = cx.turn.now;
-        let Some((_, _, high_watermark)) = cx.replicas.led(key.log) else { return false };
-        let Some(shared) = self.partitions.get_mut(key) else { return false };
+        let Some((_, _, high_watermark)) = cx.replicas.led(key.log) else {
+            return false;
+        };
+        let Some(shared) = self.partitions.get_mut(key) else {
+            return false;
+        };
         let seen = Some((from, high_watermark.0));
         let waits = shared.is_reading || shared.retry_at.is_some_and(|at| at > now);
         if waits || from >= high_watermark.0 || shared.nothing_at == seen {
@@ -206,7 +285,12 @@ impl Shares {
         (shared.is_reading, shared.nothing_at, shared.used_at) = (true, seen, now);
         let read_committed = shared.config.read_committed;
         let question = Question::Records(key.clone(), shared.epoch);
-        let body = fetch_body(key.log, from, bytes.clamp(READ_BYTES_MIN, READ_BYTES_MAX), read_committed);
+        let body = fetch_body(
+            key.log,
+            from,
+            bytes.clamp(READ_BYTES_MIN, READ_BYTES_MAX),
+            read_committed,
+        );
         self.ask(cx, cx.config.node_id, body, question);
         self.touch(key);
         true
@@ -214,7 +298,9 @@ impl Shares {
 
     /// The read that `read_shared` began has ended.
     pub(super) fn shared_read(&mut self, cx: &mut Context<'_>, key: &ShareKey, result: PeerResult) {
-        let Some(shared) = self.partitions.get_mut(key) else { return };
+        let Some(shared) = self.partitions.get_mut(key) else {
+            return;
+        };
         shared.is_reading = false;
         // `None` if the group's isolation level has changed meanwhile.
         let seen = shared.nothing_at.take();
@@ -227,7 +313,9 @@ impl Shares {
             Some(read) if read.error_code == 0 => {
                 let aborted = read.aborted_transactions.unwrap_or_default();
                 let records = read.records.unwrap_or_default();
-                if !shared.change_cache(&mut self.cached_bytes, |cache| cache.add(from, &records, aborted)) {
+                if !shared.change_cache(&mut self.cached_bytes, |cache| {
+                    cache.add(from, &records, aborted)
+                }) {
                     shared.nothing_at = seen;
                 }
             }
@@ -242,23 +330,34 @@ impl Shares {
         }
         let mut trimmed = Vec::new();
         for (key, shared) in self.partitions.iter_mut() {
-            let Some(records) = &shared.records else { continue };
-            let (next, bytes) =
-                (records.position(&shared.config).unwrap_or(records.end()), self.cached_bytes);
+            let Some(records) = &shared.records else {
+                continue;
+            };
+            let (next, bytes) = (
+                records.position(&shared.config).unwrap_or(records.end()),
+                self.cached_bytes,
+            );
             shared.change_cache(&mut self.cached_bytes, |cache| cache.drop_before(next));
             if self.cached_bytes < bytes {
                 trimmed.push(key.clone());
             }
         }
         while self.cached_bytes > CACHED_BYTES_MAX {
-            let fetches = || self.waiting.values().filter_map(|waiting| waiting.fetch.as_ref());
-            let is_awaited =
-                |key: &ShareKey| fetches().any(|fetch| fetch.reading.iter().any(|(one, _)| one == key));
+            let fetches = || {
+                self.waiting
+                    .values()
+                    .filter_map(|waiting| waiting.fetch.as_ref())
+            };
+            let is_awaited = |key: &ShareKey| {
+                fetches().any(|fetch| fetch.reading.iter().any(|(one, _)| one == key))
+            };
             let idle = self
                 .partitions
                 .iter_mut()
                 .filter(|(key, shared)| shared.cache.bytes() > 0 && !is_awaited(key));
-            let Some((key, oldest)) = idle.min_by_key(|(_, shared)| shared.used_at) else { break };
+            let Some((key, oldest)) = idle.min_by_key(|(_, shared)| shared.used_at) else {
+                break;
+            };
             oldest.change_cache(&mut self.cached_bytes, std::mem::take);
             trimmed.push(key.clone());
         }

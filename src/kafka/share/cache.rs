@@ -66,7 +66,8 @@ impl Cache {
 
     /// About how many bytes of the log this many offsets take.
     pub fn bytes_for(&self, offsets: i64) -> usize {
-        self.offset_bytes.saturating_mul(usize::try_from(offsets).unwrap_or(usize::MAX))
+        self.offset_bytes
+            .saturating_mul(usize::try_from(offsets).unwrap_or(usize::MAX))
     }
 
     /// Adds the result of a read at `from`. False if it has no batch.
@@ -83,14 +84,26 @@ impl Cache {
             } else if !aborted.has(&header) {
                 // A slice would keep the whole read in memory.
                 let batch = Bytes::copy_from_slice(read.get(range).unwrap_or_default());
-                new.push(Span { from: covered.min(first), first, last: next - 1, batch });
+                new.push(Span {
+                    from: covered.min(first),
+                    first,
+                    last: next - 1,
+                    batch,
+                });
                 covered = next;
             }
         }
         if covered < next {
-            new.push(Span { from: covered, first: next, last: next - 1, batch: Bytes::new() });
+            new.push(Span {
+                from: covered,
+                first: next,
+                last: next - 1,
+                batch: Bytes::new(),
+            });
         }
-        let (Some(begins), Some(base)) = (new.first().map(|span| span.from), base) else { return false };
+        let (Some(begins), Some(base)) = (new.first().map(|span| span.from), base) else {
+            return false;
+        };
         self.offset_bytes = read.len() / usize::try_from(next - base).unwrap_or(usize::MAX).max(1);
         let mut later = self.spans.split_off(self.index_of(begins));
         while let Some(replaced) = later.pop_front_if(|span| span.from < next) {
@@ -109,13 +122,21 @@ impl Cache {
     /// The spans from `position` on, until the demand is met or the next offset was not read.
     pub fn stretch(&self, position: i64, demand: Demand) -> Stretch {
         let start = self.index_of(position);
-        let mut found = Stretch { spans: start..start, next: position, bytes: 0, lacking: 0, is_full: false };
+        let mut found = Stretch {
+            spans: start..start,
+            next: position,
+            bytes: 0,
+            lacking: 0,
+            is_full: false,
+        };
         let mut until = demand.until;
         for span in self.spans.range(start..) {
             if span.from > found.next || (found.next >= until && found.bytes >= demand.bytes_min) {
                 break;
             }
-            if found.bytes + span.batch.len() > demand.bytes_max && !(demand.min_one && found.bytes == 0) {
+            if found.bytes + span.batch.len() > demand.bytes_max
+                && !(demand.min_one && found.bytes == 0)
+            {
                 found.is_full = true;
                 break;
             }
@@ -130,7 +151,9 @@ impl Cache {
 
     /// The spans of a stretch that have a batch.
     pub fn batches(&self, stretch: &Stretch) -> impl Iterator<Item = &Span> {
-        self.spans.range(stretch.spans.clone()).filter(|span| !span.batch.is_empty())
+        self.spans
+            .range(stretch.spans.clone())
+            .filter(|span| !span.batch.is_empty())
     }
 
     /// Forgets the batches that end below `offset`.
@@ -144,7 +167,12 @@ impl Cache {
 impl Demand {
     /// All batches up to an offset (exclusive).
     pub fn until(until: i64) -> Self {
-        Demand { until, bytes_min: 0, bytes_max: usize::MAX, min_one: true }
+        Demand {
+            until,
+            bytes_min: 0,
+            bytes_max: usize::MAX,
+            min_one: true,
+        }
     }
 }
 

@@ -66,14 +66,22 @@ impl Context<'_> {
     pub(super) fn share_config(&self, group: &str) -> ShareGroupConfig {
         let own = self.image.configs(&Resource::Group(group.to_owned()));
         let config = ShareGroupConfig::new(self.config, &own);
-        let dead_letters = config.dead_letters && self.image.feature(SHARE_VERSION) >= DEAD_LETTERS_VERSION;
-        ShareGroupConfig { dead_letters, ..config }
+        let dead_letters =
+            config.dead_letters && self.image.feature(SHARE_VERSION) >= DEAD_LETTERS_VERSION;
+        ShareGroupConfig {
+            dead_letters,
+            ..config
+        }
     }
 
     /// Has the broker create a topic after the call, unless that is under way.
     pub(super) fn create_topic(&mut self, name: &str, creation: Creation) {
         let replies_before = self.turn.fx.replies.len();
-        self.missing_topics.push(MissingTopic { name: name.to_owned(), creation, replies_before });
+        self.missing_topics.push(MissingTopic {
+            name: name.to_owned(),
+            creation,
+            replies_before,
+        });
     }
 
     /// The leader of the partition of a coordinators' topic that has `key`. If the topic is missing, it is created.
@@ -82,7 +90,10 @@ impl Context<'_> {
             self.create_topic(internal.name, internal.creation(self.config));
             return None;
         };
-        let leader = topic.partitions.get(&partition_for(key, topic.partitions.len()))?.leader?;
+        let leader = topic
+            .partitions
+            .get(&partition_for(key, topic.partitions.len()))?
+            .leader?;
         self.image.broker(leader).map(|_| leader)
     }
 }

@@ -61,13 +61,21 @@ struct Place {
 impl Shares {
     /// Begins to write a partition's dead letters if there are any.
     pub(super) fn bury_dead(&mut self, cx: &mut Context<'_>, key: &ShareKey) {
-        let Some(shared) = self.partitions.get_mut(key) else { return };
+        let Some(shared) = self.partitions.get_mut(key) else {
+            return;
+        };
         shared.burial.retry_at = shared.burial.retry_at.filter(|at| *at > cx.turn.now);
         if shared.burial.is_busy || shared.burial.retry_at.is_some() {
             return;
         }
-        let dead = shared.records.as_ref().map(SharePartition::dead).unwrap_or_default();
-        let Some(first) = dead.first().map(|dead| dead.first) else { return };
+        let dead = shared
+            .records
+            .as_ref()
+            .map(SharePartition::dead)
+            .unwrap_or_default();
+        let Some(first) = dead.first().map(|dead| dead.first) else {
+            return;
+        };
         let own = cx.image.configs(&Resource::Group(key.group.clone()));
         let config = DeadLetterConfig::new(cx.config, &own);
         match cx.place_for_dead(key, &config.topic) {
@@ -88,12 +96,19 @@ impl Shares {
 
     /// The batches in the cache from the first dead record on.
     fn cached_originals(&self, key: &ShareKey, dead: &[Dead]) -> Vec<Bytes> {
-        let (Some(shared), Some(first), Some(last)) = (self.partitions.get(key), dead.first(), dead.last())
+        let (Some(shared), Some(first), Some(last)) =
+            (self.partitions.get(key), dead.first(), dead.last())
         else {
             return Vec::new();
         };
-        let stretch = shared.cache.stretch(first.first, Demand::until(last.last + 1));
-        shared.cache.batches(&stretch).map(|span| span.batch.clone()).collect()
+        let stretch = shared
+            .cache
+            .stretch(first.first, Demand::until(last.last + 1));
+        shared
+            .cache
+            .batches(&stretch)
+            .map(|span| span.batch.clone())
+            .collect()
     }
 
     /// The originals were read, or some of them.
@@ -116,28 +131,47 @@ impl Shares {
             Ok(Response::Fetch(response)) => response.responses.into_iter().next(),
             _ => None,
         };
-        let read = read.and_then(|topic| topic.partitions.into_iter().next()?.records).unwrap_or_default();
-        let found: Vec<Bytes> =
-            batches(&read).map_while(Result::ok).map(|(_, range)| read.slice(range)).collect();
+        let read = read
+            .and_then(|topic| topic.partitions.into_iter().next()?.records)
+            .unwrap_or_default();
+        let found: Vec<Bytes> = batches(&read)
+            .map_while(Result::ok)
+            .map(|(_, range)| read.slice(range))
+            .collect();
         self.copy_originals(cx, key, dead, &found);
     }
 
     /// Writes the dead letters of the originals in these batches.
-    fn copy_originals(&mut self, cx: &mut Context<'_>, key: &ShareKey, mut dead: Vec<Dead>, found: &[Bytes]) {
+    fn copy_originals(
+        &mut self,
+        cx: &mut Context<'_>,
+        key: &ShareKey,
+        mut dead: Vec<Dead>,
+        found: &[Bytes],
+    ) {
         let mut originals = Vec::new();
         let (mut end, mut inflated) = (None, 0);
-        let is_wanted =
-            |first: i64, last: i64| dead.iter().any(|dead| dead.first <= last && first <= dead.last);
+        let is_wanted = |first: i64, last: i64| {
+            dead.iter()
+                .any(|dead| dead.first <= last && first <= dead.last)
+        };
         for batch in found {
             // Each original keeps its whole batch in memory, decompressed.
-            let Some(header) = BatchHeader::parse(batch).ok().filter(|_| inflated < READ_BYTES) else {
+            let Some(header) = BatchHeader::parse(batch)
+                .ok()
+                .filter(|_| inflated < READ_BYTES)
+            else {
                 break;
             };
             end = Some(header.last_offset().0);
             if is_wanted(header.base_offset.0, header.last_offset().0) {
                 let records = decode_records(batch).unwrap_or_default();
                 inflated += records.iter().map(bytes_of).sum::<usize>();
-                originals.extend(records.into_iter().filter(|one| is_wanted(one.offset.0, one.offset.0)));
+                originals.extend(
+                    records
+                        .into_iter()
+                        .filter(|one| is_wanted(one.offset.0, one.offset.0)),
+                );
             }
         }
         // The next read has the others. Without any records, the dead letters have headers only, as in Kafka.
@@ -166,9 +200,13 @@ impl Shares {
         let error = match result {
             Ok(Response::Produce(response)) => {
                 let topic = response.responses.first();
-                let code =
-                    topic.and_then(|topic| topic.partition_responses.first()).map(|one| one.error_code);
-                code.map_or(Some(ErrorCode::UnknownServerError), ErrorCode::try_from_code)
+                let code = topic
+                    .and_then(|topic| topic.partition_responses.first())
+                    .map(|one| one.error_code);
+                code.map_or(
+                    Some(ErrorCode::UnknownServerError),
+                    ErrorCode::try_from_code,
+                )
             }
             _ => Some(ErrorCode::NetworkException),
         };
@@ -197,7 +235,9 @@ impl Shares {
         reason: Coded,
     ) {
         let now = cx.turn.now;
-        let Some(shared) = self.partitions.get_mut(key) else { return };
+        let Some(shared) = self.partitions.get_mut(key) else {
+            return;
+        };
         let since = *shared.burial.failing_since.get_or_insert(now);
         if passes && now < since + RETRY_MAX && !mutated(Mutation::GiveUpDeadLetters) {
             shared.burial.is_busy = false;
@@ -205,14 +245,19 @@ impl Shares {
             return;
         }
         self.buried(key, dead);
-        let topic = cx.image.topic(key.log.topic_id).map(|topic| topic.name.clone());
-        cx.turn.fx.event_because(reason, |reason| ClusterEvent::DeadLettersLost {
-            group: key.group.clone(),
-            topic: topic.unwrap_or_else(|| TopicName::from("")),
-            partition: key.log.partition,
-            count: dead.iter().map(|dead| dead.last - dead.first + 1).sum(),
-            reason,
-        });
+        let topic = cx
+            .image
+            .topic(key.log.topic_id)
+            .map(|topic| topic.name.clone());
+        cx.turn
+            .fx
+            .event_because(reason, |reason| ClusterEvent::DeadLettersLost {
+                group: key.group.clone(),
+                topic: topic.unwrap_or_else(|| TopicName::from("")),
+                partition: key.log.partition,
+                count: dead.iter().map(|dead| dead.last - dead.first + 1).sum(),
+                reason,
+            });
     }
 
     /// Writes dead letters, as many as fit into a batch.
@@ -224,11 +269,25 @@ impl Shares {
         originals: &[Record],
         place: &Place,
     ) {
-        let topic = cx.image.topic(key.log.topic_id).map(|topic| topic.name.to_string());
+        let topic = cx
+            .image
+            .topic(key.log.topic_id)
+            .map(|topic| topic.name.to_string());
         let topic = topic.unwrap_or_else(|| key.log.topic_id.to_string());
-        let records = batch(cx.turn.date(), key, &topic, &mut dead, originals, place.bytes_max);
-        let data = PartitionProduceData::default().with_index(place.partition.0).with_records(Some(records));
-        let data = TopicProduceData::default().with_topic_id(place.topic.0).with_partition_data(vec![data]);
+        let records = batch(
+            cx.turn.date(),
+            key,
+            &topic,
+            &mut dead,
+            originals,
+            place.bytes_max,
+        );
+        let data = PartitionProduceData::default()
+            .with_index(place.partition.0)
+            .with_records(Some(records));
+        let data = TopicProduceData::default()
+            .with_topic_id(place.topic.0)
+            .with_partition_data(vec![data]);
         let body = ProduceRequest::default()
             .with_acks(ACKS_ALL)
             .with_timeout_ms(cx.config.request_timeout().as_millis() as i32)
@@ -259,9 +318,15 @@ impl Context<'_> {
     fn place_for_dead(&mut self, key: &ShareKey, name: &str) -> Result<Place, (bool, Coded)> {
         let lasting = |reason: Coded| Err((false, reason));
         if name.is_empty() {
-            return lasting(coded!("noDeadLetters", "the group no longer has a topic for them"));
+            return lasting(coded!(
+                "noDeadLetters",
+                "the group no longer has a topic for them"
+            ));
         }
-        let prefix = self.config.value("errors.deadletterqueue.topic.name.prefix").unwrap_or_default();
+        let prefix = self
+            .config
+            .value("errors.deadletterqueue.topic.name.prefix")
+            .unwrap_or_default();
         if !name.starts_with(&*prefix) {
             return lasting(coded!(
                 "deadLettersPrefix",
@@ -272,15 +337,28 @@ impl Context<'_> {
         }
         let named = TopicName::from(name);
         let Some((topic, found)) = self.image.topic_named(&named) else {
-            let creates = self.config.value("errors.deadletterqueue.auto.create.topics.enable");
+            let creates = self
+                .config
+                .value("errors.deadletterqueue.auto.create.topics.enable");
             let creates = creates.as_deref() == Some("true");
             if creates {
                 let configs = [(ENABLED, "true"), ("message.timestamp.type", "CreateTime")];
                 let configs = configs.map(|(name, value)| (name, value.to_owned())).into();
-                let creation = Creation { partitions: -1, replication_factor: -1, configs };
+                let creation = Creation {
+                    partitions: -1,
+                    replication_factor: -1,
+                    configs,
+                };
                 self.create_topic(name, creation);
             }
-            return Err((creates, coded!("deadLettersMissing", "the topic {name} does not exist", name)));
+            return Err((
+                creates,
+                coded!(
+                    "deadLettersMissing",
+                    "the topic {name} does not exist",
+                    name
+                ),
+            ));
         };
         let own = self.image.configs(&Resource::Topic(named));
         if topic_value(self.config, ENABLED, own.get(ENABLED).map(String::as_str)) != "true" {
@@ -292,11 +370,20 @@ impl Context<'_> {
             ));
         }
         let partition = PartitionIndex(key.log.partition.0 % found.partitions.len().max(1) as i32);
-        match found.partitions.get(&partition).and_then(|state| state.leader) {
+        match found
+            .partitions
+            .get(&partition)
+            .and_then(|state| state.leader)
+        {
             None => Err((true, ErrorCode::LeaderNotAvailable.coded())),
             Some(leader) => {
                 let bytes_max = TopicConfig::resolve(self.config, &own).max_message_bytes;
-                Ok(Place { leader, topic, partition, bytes_max })
+                Ok(Place {
+                    leader,
+                    topic,
+                    partition,
+                    bytes_max,
+                })
             }
         }
     }
@@ -305,7 +392,10 @@ impl Context<'_> {
 /// The size of a record's key, value and headers.
 fn bytes_of(record: &Record) -> usize {
     let length = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
-    let headers = record.headers.iter().map(|(name, value)| HEADER_OVERHEAD + name.len() + length(value));
+    let headers = record
+        .headers
+        .iter()
+        .map(|(name, value)| HEADER_OVERHEAD + name.len() + length(value));
     RECORD_OVERHEAD + length(&record.key) + length(&record.value) + headers.sum::<usize>()
 }
 
@@ -339,11 +429,13 @@ fn batch(
                 .map(|(name, value)| (format!("__dlq.errors.{name}"), Some(Bytes::from(value))))
                 .collect();
             let original = originals.iter().find(|record| record.offset.0 == offset);
-            let (key, value) =
-                original.map_or((None, None), |one| (one.key.as_deref(), one.value.as_deref()));
+            let (key, value) = original.map_or((None, None), |one| {
+                (one.key.as_deref(), one.value.as_deref())
+            });
             let length = |bytes: Option<&[u8]>| bytes.map_or(0, <[u8]>::len);
-            let of_headers =
-                headers.iter().map(|(name, value)| HEADER_OVERHEAD + name.len() + length(value.as_deref()));
+            let of_headers = headers
+                .iter()
+                .map(|(name, value)| HEADER_OVERHEAD + name.len() + length(value.as_deref()));
             let bytes = RECORD_OVERHEAD + of_headers.sum::<usize>();
             let copy = length(key) + length(value);
             if !batch.is_empty() && batch.size_in_bytes() + bytes + copy > bytes_max {
@@ -355,7 +447,10 @@ fn batch(
             batch.push(date.as_timestamp(), key, value, &headers);
             match written.last_mut() {
                 Some(Dead { first, last, .. }) if *first == one.first => *last = offset,
-                _ => written.push(Dead { last: offset, ..*one }),
+                _ => written.push(Dead {
+                    last: offset,
+                    ..*one
+                }),
             }
         }
     }
@@ -370,16 +465,32 @@ mod tests {
 
     #[test]
     fn a_batch_has_as_many_dead_letters_as_fit_and_leaves_out_a_copy_that_is_too_large() {
-        let log =
-            LogId { topic_id: TopicId(tabmq_base::types::Uuid::from_u128(1)), partition: PartitionIndex(3) };
-        let key = ShareKey { group: "g".to_owned(), log };
+        let log = LogId {
+            topic_id: TopicId(tabmq_base::types::Uuid::from_u128(1)),
+            partition: PartitionIndex(3),
+        };
+        let key = ShareKey {
+            group: "g".to_owned(),
+            log,
+        };
         let value = |bytes: usize| Some(Bytes::from(vec![7; bytes]));
         let original = |offset: i64, bytes| {
             let (offset, timestamp, headers) = (Offset(offset), 5, Vec::new());
-            Record { offset, timestamp, key: None, value: value(bytes), headers }
+            Record {
+                offset,
+                timestamp,
+                key: None,
+                value: value(bytes),
+                headers,
+            }
         };
         let originals = [original(4, 5000), original(5, 600), original(9, 600)];
-        let one = |first, last, rejected| Dead { first, last, deliveries: 2, rejected };
+        let one = |first, last, rejected| Dead {
+            first,
+            last,
+            deliveries: 2,
+            rejected,
+        };
         let mut left = vec![one(4, 5, true), one(9, 9, false)];
         let mut batches = Vec::new();
         while !left.is_empty() {
@@ -403,7 +514,12 @@ mod tests {
                 let value = String::from_utf8(value.clone().unwrap().to_vec()).unwrap();
                 format!("{}={value}", name.strip_prefix("__dlq.errors.").unwrap())
             };
-            record.headers.iter().map(text).collect::<Vec<_>>().join(" ")
+            record
+                .headers
+                .iter()
+                .map(text)
+                .collect::<Vec<_>>()
+                .join(" ")
         });
         let headers: Vec<String> = headers.collect();
         assert_eq!(

@@ -160,8 +160,13 @@ struct Found {
 impl Shares {
     /// A connection was closed. Its members lose their records.
     pub fn disconnected(&mut self, conn: Conn) {
-        self.gone.extend(self.sessions.disconnected(&mut self.schedule, conn));
-        for (token, waiting) in self.waiting.iter_mut().filter(|(_, waiting)| waiting.conn == Some(conn)) {
+        self.gone
+            .extend(self.sessions.disconnected(&mut self.schedule, conn));
+        for (token, waiting) in self
+            .waiting
+            .iter_mut()
+            .filter(|(_, waiting)| waiting.conn == Some(conn))
+        {
             if let Some(fetch) = &mut waiting.fetch {
                 fetch.records_max = 0;
                 self.schedule.mark(Task::Request(*token));
@@ -181,8 +186,16 @@ impl Shares {
 
     /// The partitions that a group reads from this broker.
     fn of_group(&self, group: &str) -> impl Iterator<Item = (&ShareKey, &Shared)> {
-        let log = LogId { topic_id: TopicId(Uuid::nil()), partition: PartitionIndex(i32::MIN) };
-        let later = self.partitions.range(ShareKey { group: group.to_owned(), log }..);
+        let log = LogId {
+            topic_id: TopicId(Uuid::nil()),
+            partition: PartitionIndex(i32::MIN),
+        };
+        let later = self.partitions.range(
+            ShareKey {
+                group: group.to_owned(),
+                log,
+            }..,
+        );
         later.take_while(move |(key, _)| key.group == group)
     }
 
@@ -190,7 +203,11 @@ impl Shares {
     fn change_group(&mut self, group: &str, change: &dyn Fn(&mut Shared, &mut usize) -> bool) {
         let keys: Vec<ShareKey> = self.of_group(group).map(|(key, _)| key.clone()).collect();
         for key in keys {
-            if self.partitions.get_mut(&key).is_some_and(|shared| change(shared, &mut self.cached_bytes)) {
+            if self
+                .partitions
+                .get_mut(&key)
+                .is_some_and(|shared| change(shared, &mut self.cached_bytes))
+            {
                 self.touch(&key);
             }
         }
@@ -198,7 +215,9 @@ impl Shares {
 
     /// True if the group's first partition has other configs.
     fn differs(&self, group: &str, config: &ShareGroupConfig) -> bool {
-        self.of_group(group).next().is_some_and(|(_, shared)| shared.config != *config)
+        self.of_group(group)
+            .next()
+            .is_some_and(|(_, shared)| shared.config != *config)
     }
 
     /// Gives the partitions of a group its newest configs.
@@ -218,7 +237,9 @@ impl Shares {
     fn release_gone(&mut self) {
         for (group, member) in std::mem::take(&mut self.gone) {
             self.change_group(&group, &|shared, _| {
-                let Some(records) = &mut shared.records else { return false };
+                let Some(records) = &mut shared.records else {
+                    return false;
+                };
                 records.release(&member, &shared.config);
                 records.has_news()
             });
@@ -237,7 +258,9 @@ impl Shares {
     fn wake(&mut self, key: &ShareKey) {
         let mut tokens = self.schedule.watchers(key).to_vec();
         for member in self.schedule.sessions(key) {
-            let Some(session) = self.sessions.get_mut(member) else { continue };
+            let Some(session) = self.sessions.get_mut(member) else {
+                continue;
+            };
             session.candidates.insert(key.log);
             tokens.extend(&session.waiting);
         }
@@ -249,7 +272,9 @@ impl Shares {
     /// The acknowledgements that the write `number` or an earlier one has are done or have failed.
     fn written(&mut self, key: &ShareKey, number: u64, result: AckResult) {
         for token in self.schedule.watchers(key) {
-            let Some(waiting) = self.waiting.get_mut(token) else { continue };
+            let Some(waiting) = self.waiting.get_mut(token) else {
+                continue;
+            };
             for (log, ack) in &mut waiting.acks {
                 if *log == key.log && matches!(ack, AckResult::Writing(write) if *write <= number) {
                     *ack = result;
@@ -259,7 +284,10 @@ impl Shares {
     }
 
     fn unload(&mut self, key: &ShareKey) {
-        self.cached_bytes -= self.partitions.remove(key).map_or(0, |shared| shared.cache.bytes());
+        self.cached_bytes -= self
+            .partitions
+            .remove(key)
+            .map_or(0, |shared| shared.cache.bytes());
         self.schedule.set_loaded(key, false);
         if self.of_group(&key.group).next().is_none() {
             self.mixed_configs.remove(&key.group);
@@ -270,7 +298,11 @@ impl Shares {
     fn forget(&mut self, key: &ShareKey) {
         self.unload(key);
         let error = ErrorCode::NotLeaderOrFollower;
-        self.written(key, u64::MAX, AckResult::Failed(error, "This broker no longer leads the partition."));
+        self.written(
+            key,
+            u64::MAX,
+            AckResult::Failed(error, "This broker no longer leads the partition."),
+        );
     }
 
     /// Does what is due for the share groups, and answers the requests that can be answered. Call it after every
@@ -286,7 +318,11 @@ impl Shares {
         while self.pass(cx) {}
         let next = earliest(retry, self.schedule.next_deadline());
         // The members that have just left still have records.
-        self.next_deadline = if self.gone.is_empty() { next } else { Some(now) };
+        self.next_deadline = if self.gone.is_empty() {
+            next
+        } else {
+            Some(now)
+        };
     }
 
     /// Visits the partitions and the requests that are due. True if a request has changed a partition's records.
@@ -330,7 +366,10 @@ impl Shares {
             if !shared.is_asking && waits.is_none() {
                 self.ask_state(cx, key);
             }
-            return self.partitions.get(key).and_then(|shared| shared.retry_at.filter(|at| *at > now));
+            return self
+                .partitions
+                .get(key)
+                .and_then(|shared| shared.retry_at.filter(|at| *at > now));
         };
         records.expire(now, &shared.config);
         let start = records.start();
@@ -339,7 +378,10 @@ impl Shares {
         if records.has_news()
             && let Some(topic) = cx.image.topic(key.log.topic_id)
         {
-            let tp = TopicPartition { topic: topic.name.clone(), partition: key.log.partition };
+            let tp = TopicPartition {
+                topic: topic.name.clone(),
+                partition: key.log.partition,
+            };
             let event = records.event(&key.group, tp, shared.epoch, cx.turn.fx.skew());
             cx.turn.fx.event(event);
         }
@@ -348,25 +390,38 @@ impl Shares {
             && let Some(state) = records.begin_write(shared.state_epoch, shared.epoch.0)
         {
             self.ask_to_write(cx, key, &state);
-        } else if records.is_written() && !shared.is_reading && !self.schedule.is_fetched(&key.group, key.log)
+        } else if records.is_written()
+            && !shared.is_reading
+            && !self.schedule.is_fetched(&key.group, key.log)
         {
             self.unload(key);
             return None;
         }
         let shared = self.partitions.get(key)?;
-        let retry = earliest(shared.retry_at.filter(|at| *at > now), shared.burial.retry_at);
+        let retry = earliest(
+            shared.retry_at.filter(|at| *at > now),
+            shared.burial.retry_at,
+        );
         earliest(deadline, retry)
     }
 
     /// Answers a member's request, or has records read for it. True if a partition's records have changed.
     fn proceed(&mut self, cx: &mut Context<'_>, token: ReplyToken) -> bool {
-        let Some(waiting) = self.waiting.get_mut(&token).filter(|waiting| !waiting.is_writing()) else {
+        let Some(waiting) = self
+            .waiting
+            .get_mut(&token)
+            .filter(|waiting| !waiting.is_writing())
+        else {
             return false;
         };
         let session = self.sessions.get_mut(&waiting.session);
         let has_partition = || {
-            session
-                .is_some_and(|session| session.partitions.iter().any(|log| cx.replicas.led(*log).is_some()))
+            session.is_some_and(|session| {
+                session
+                    .partitions
+                    .iter()
+                    .any(|log| cx.replicas.led(*log).is_some())
+            })
         };
         let wants = |fetch: &mut Fetch| {
             fetch.records_max > 0 && fetch.bytes_max > 0 && fetch.first.is_some() && has_partition()
@@ -376,7 +431,8 @@ impl Shares {
             let session = waiting.session.clone();
             let was_reading = !fetch.reading.is_empty();
             has_changed = self.acquire_for(cx, &session, &mut fetch);
-            waits = fetch.found.is_empty() && (!fetch.reading.is_empty() || cx.turn.now < fetch.deadline);
+            waits = fetch.found.is_empty()
+                && (!fetch.reading.is_empty() || cx.turn.now < fetch.deadline);
             // During its reads it has not looked at later records.
             if waits && was_reading && fetch.reading.is_empty() {
                 self.schedule.mark(Task::Request(token));
@@ -394,7 +450,10 @@ impl Shares {
     /// The group's partition, if this broker leads it. Its state is loaded if it is new.
     fn shared(&mut self, cx: &Context<'_>, group: &str, log: LogId) -> Option<&mut Shared> {
         let (epoch, ..) = cx.replicas.led(log)?;
-        let key = ShareKey { group: group.to_owned(), log };
+        let key = ShareKey {
+            group: group.to_owned(),
+            log,
+        };
         let known = self.partitions.get(&key).map(|shared| shared.epoch);
         if known != Some(epoch) {
             if known.is_some() {
@@ -427,7 +486,11 @@ impl Shares {
 
 impl Shared {
     /// Changes the cache, and with it `cached_bytes`, the sum of all caches.
-    fn change_cache<T>(&mut self, cached_bytes: &mut usize, change: impl FnOnce(&mut Cache) -> T) -> T {
+    fn change_cache<T>(
+        &mut self,
+        cached_bytes: &mut usize,
+        change: impl FnOnce(&mut Cache) -> T,
+    ) -> T {
         *cached_bytes -= self.cache.bytes();
         let result = change(&mut self.cache);
         *cached_bytes += self.cache.bytes();
@@ -438,12 +501,17 @@ impl Shared {
 impl Waiting {
     /// True until its acknowledgements are written.
     fn is_writing(&self) -> bool {
-        self.acks.iter().any(|(_, result)| matches!(result, AckResult::Writing(_)))
+        self.acks
+            .iter()
+            .any(|(_, result)| matches!(result, AckResult::Writing(_)))
     }
 
     /// When it must be answered, unless it waits for another part of the cluster.
     fn deadline(&self) -> Option<Instant> {
-        let fetch = self.fetch.as_ref().filter(|fetch| fetch.reading.is_empty() && !self.is_writing());
+        let fetch = self
+            .fetch
+            .as_ref()
+            .filter(|fetch| fetch.reading.is_empty() && !self.is_writing());
         fetch.map(|fetch| fetch.deadline)
     }
 }

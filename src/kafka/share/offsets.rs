@@ -33,8 +33,8 @@ use tabmq_protocol::messages::read_share_group_state_summary_request as summary;
 use tabmq_protocol::messages::{
     self, AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse, DeleteGroupsRequest,
     DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse, DeleteShareGroupStateRequest,
-    DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse, InitializeShareGroupStateRequest,
-    ReadShareGroupStateSummaryRequest,
+    DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse,
+    InitializeShareGroupStateRequest, ReadShareGroupStateSummaryRequest,
 };
 use tabmq_protocol::{ErrorCode, Refuse, Request, Response, StrBytes};
 
@@ -91,18 +91,32 @@ impl Shares {
         request: DescribeShareGroupOffsetsRequest,
     ) {
         let mut keys = Vec::new();
-        for group in request.groups.iter().filter(|group| cx.describe_error(group).is_none()) {
+        for group in request
+            .groups
+            .iter()
+            .filter(|group| cx.describe_error(group).is_none())
+        {
             let Some(topics) = &group.topics else {
                 keys.extend(cx.all_keys(&group.group_id));
                 continue;
             };
             for topic in topics {
-                let known = cx.image.topic_named(&TopicName::from(topic.topic_name.as_str()));
-                let of_topic = known.into_iter().flat_map(|(id, known)| keys_of(&group.group_id, id, known));
-                keys.extend(of_topic.filter(|(key, _)| topic.partitions.contains(&key.log.partition.0)));
+                let known = cx
+                    .image
+                    .topic_named(&TopicName::from(topic.topic_name.as_str()));
+                let of_topic = known
+                    .into_iter()
+                    .flat_map(|(id, known)| keys_of(&group.group_id, id, known));
+                keys.extend(
+                    of_topic.filter(|(key, _)| topic.partitions.contains(&key.log.partition.0)),
+                );
             }
         }
-        if cx.image.topic_named(&TopicName::from(SHARES_TOPIC.name)).is_none() {
+        if cx
+            .image
+            .topic_named(&TopicName::from(SHARES_TOPIC.name))
+            .is_none()
+        {
             keys.clear();
         }
         self.begin_job(cx, asked, request.into(), Verb::Read, keys);
@@ -118,15 +132,25 @@ impl Shares {
         let epoch = match cx.idle_share_group(&request.group_id) {
             Ok(epoch) => epoch.unwrap_or_default() + 1,
             Err((error, message)) => {
-                return cx.turn.fx.reply(asked.token, request.refuse(asked.version, error, &message));
+                return cx
+                    .turn
+                    .fx
+                    .reply(asked.token, request.refuse(asked.version, error, &message));
             }
         };
         let mut keys = Vec::new();
         for topic in &request.topics {
-            let known = cx.image.topic_named(&TopicName::from(topic.topic_name.as_str()));
-            for (key, _) in known.into_iter().flat_map(|(id, known)| keys_of(&request.group_id, id, known)) {
+            let known = cx
+                .image
+                .topic_named(&TopicName::from(topic.topic_name.as_str()));
+            for (key, _) in known
+                .into_iter()
+                .flat_map(|(id, known)| keys_of(&request.group_id, id, known))
+            {
                 let mut asked = topic.partitions.iter();
-                if let Some(asked) = asked.find(|asked| asked.partition_index == key.log.partition.0) {
+                if let Some(asked) =
+                    asked.find(|asked| asked.partition_index == key.log.partition.0)
+                {
                     keys.push((key, asked.start_offset.max(-1)));
                 }
             }
@@ -143,26 +167,47 @@ impl Shares {
     ) {
         let group = &request.group_id;
         let found = cx.idle_share_group(group).and_then(|epoch| {
-            epoch.ok_or_else(|| (ErrorCode::GroupIdNotFound, format!("Group {} not found.", group.as_str())))
+            epoch.ok_or_else(|| {
+                (
+                    ErrorCode::GroupIdNotFound,
+                    format!("Group {} not found.", group.as_str()),
+                )
+            })
         });
         if let Err((error, message)) = found {
-            return cx.turn.fx.reply(asked.token, request.refuse(asked.version, error, &message));
+            return cx
+                .turn
+                .fx
+                .reply(asked.token, request.refuse(asked.version, error, &message));
         }
         let named = |topic: &TopicName| {
-            request.topics.iter().any(|asked| asked.topic_name.as_str() == topic.as_str())
+            request
+                .topics
+                .iter()
+                .any(|asked| asked.topic_name.as_str() == topic.as_str())
         };
-        let keys = cx
-            .all_keys(group)
-            .into_iter()
-            .filter(|(key, _)| cx.image.topic(key.log.topic_id).is_some_and(|topic| named(&topic.name)));
+        let keys = cx.all_keys(group).into_iter().filter(|(key, _)| {
+            cx.image
+                .topic(key.log.topic_id)
+                .is_some_and(|topic| named(&topic.name))
+        });
         let keys = keys.collect();
         self.begin_job(cx, asked, request.into(), Verb::Read, keys);
     }
 
     /// Serves DeleteGroups: deletes the states of the share groups that it names, and then passes it to the group coordinator.
-    pub fn delete_groups(&mut self, cx: &mut Context<'_>, asked: Asked, request: DeleteGroupsRequest) {
+    pub fn delete_groups(
+        &mut self,
+        cx: &mut Context<'_>,
+        asked: Asked,
+        request: DeleteGroupsRequest,
+    ) {
         let named = request.groups_names.iter().map(|name| name.as_str());
-        let named = named.filter(|name| cx.groups.idle_share_group(name).is_ok_and(|epoch| epoch.is_some()));
+        let named = named.filter(|name| {
+            cx.groups
+                .idle_share_group(name)
+                .is_ok_and(|epoch| epoch.is_some())
+        });
         let keys: Vec<(ShareKey, i64)> = named.flat_map(|name| cx.all_keys(name)).collect();
         match keys.is_empty() {
             true => cx.delete_groups(asked, request),
@@ -181,10 +226,25 @@ impl Shares {
         let token = asked.token;
         // A partition's leader has found no state, and only asks whether the partition was added.
         let is_for_leader = asked.client.is_none();
-        let end = if is_for_leader { Ok(0) } else { Err(ErrorCode::LeaderNotAvailable.code()) };
+        let end = if is_for_leader {
+            Ok(0)
+        } else {
+            Err(ErrorCode::LeaderNotAvailable.code())
+        };
         let mut found = SortedMap::new();
-        for (key, _) in keys.iter().filter(|(key, _)| cx.groups.was_added(&key.group, key.log)) {
-            found.insert(key.clone(), Found { start: 0, finished: 0, leader_epoch: 0, end });
+        for (key, _) in keys
+            .iter()
+            .filter(|(key, _)| cx.groups.was_added(&key.group, key.log))
+        {
+            found.insert(
+                key.clone(),
+                Found {
+                    start: 0,
+                    finished: 0,
+                    leader_epoch: 0,
+                    end,
+                },
+            );
         }
         let job = Job {
             asked,
@@ -197,7 +257,9 @@ impl Shares {
             retries: 0,
         };
         if is_for_leader {
-            let has_failed = keys.first().is_none_or(|(key, _)| cx.groups.serves(&key.group).is_err());
+            let has_failed = keys
+                .first()
+                .is_none_or(|(key, _)| cx.groups.serves(&key.group).is_err());
             return cx.end_job(Job { has_failed, ..job });
         }
         self.jobs.insert(token, job);
@@ -219,23 +281,37 @@ impl Shares {
         let mut places: Vec<(PartitionIndex, Vec<(ShareKey, i64)>)> = Vec::new();
         for key in keys {
             let place = partition_for(&key.0.to_string(), count);
-            let is_like =
-                |keys: &[(ShareKey, i64)]| keys.first().is_some_and(|(one, _)| one.group == key.0.group);
-            match places.iter_mut().find(|(other, keys)| *other == place && is_like(keys)) {
+            let is_like = |keys: &[(ShareKey, i64)]| {
+                keys.first()
+                    .is_some_and(|(one, _)| one.group == key.0.group)
+            };
+            match places
+                .iter_mut()
+                .find(|(other, keys)| *other == place && is_like(keys))
+            {
                 Some((_, keys)) => keys.push(key),
                 None => places.push((place, vec![key])),
             }
         }
         for (_, keys) in places {
-            let Some((first, _)) = keys.first() else { continue };
+            let Some((first, _)) = keys.first() else {
+                continue;
+            };
             let group = first.group.clone();
             let found = cx.coordinator(SHARES_TOPIC, &first.to_string());
-            let Some(job) = self.jobs.get_mut(&token) else { return };
+            let Some(job) = self.jobs.get_mut(&token) else {
+                return;
+            };
             match found {
                 None => job.has_failed = true,
                 Some(coordinator) => {
                     job.unanswered += 1;
-                    self.ask(cx, coordinator, verb.body(&group, &keys), Question::States(token, group));
+                    self.ask(
+                        cx,
+                        coordinator,
+                        verb.body(&group, &keys),
+                        Question::States(token, group),
+                    );
                 }
             }
         }
@@ -249,7 +325,9 @@ impl Shares {
         group: &str,
         result: PeerResult,
     ) {
-        let Some(job) = self.jobs.get_mut(&token) else { return };
+        let Some(job) = self.jobs.get_mut(&token) else {
+            return;
+        };
         job.unanswered -= 1;
         job.has_failed |= match result {
             Ok(Response::DeleteShareGroupState(response)) => {
@@ -264,8 +342,12 @@ impl Shares {
                 let mut has_error = false;
                 for topic in response.results {
                     for state in topic.partitions {
-                        let (id, partition) = (TopicId(topic.topic_id), PartitionIndex(state.partition));
-                        let log = LogId { topic_id: id, partition };
+                        let (id, partition) =
+                            (TopicId(topic.topic_id), PartitionIndex(state.partition));
+                        let log = LogId {
+                            topic_id: id,
+                            partition,
+                        };
                         has_error |= state.error_code != 0;
                         if state.start_offset >= 0 {
                             let found = Found {
@@ -274,7 +356,13 @@ impl Shares {
                                 leader_epoch: state.leader_epoch,
                                 end: Err(ErrorCode::LeaderNotAvailable.code()),
                             };
-                            job.found.insert(ShareKey { group: group.to_owned(), log }, found);
+                            job.found.insert(
+                                ShareKey {
+                                    group: group.to_owned(),
+                                    log,
+                                },
+                                found,
+                            );
                         }
                     }
                 }
@@ -287,11 +375,15 @@ impl Shares {
 
     /// Asks the partitions' leaders for the ends of the partitions that were found.
     fn ask_ends(&mut self, cx: &mut Context<'_>, token: ReplyToken) {
-        let Some(job) = self.jobs.get(&token) else { return };
+        let Some(job) = self.jobs.get(&token) else {
+            return;
+        };
         let mut leaders: Vec<(BrokerId, Vec<LogId>)> = Vec::new();
         for log in job.found.keys().map(|key| key.log) {
             let state = cx.image.partition(log.topic_id, log.partition);
-            let Some(leader) = state.and_then(|state| state.leader) else { continue };
+            let Some(leader) = state.and_then(|state| state.leader) else {
+                continue;
+            };
             match leaders.iter_mut().find(|(id, _)| *id == leader) {
                 Some((_, logs)) if logs.contains(&log) => {}
                 Some((_, logs)) => logs.push(log),
@@ -299,8 +391,11 @@ impl Shares {
             }
         }
         for (leader, logs) in leaders {
-            let named = logs.iter().filter_map(|log| Some((cx.image.topic(log.topic_id)?, log.partition)));
-            let body = list_offsets(named.map(|(topic, partition)| (&topic.name, partition, LATEST)));
+            let named = logs
+                .iter()
+                .filter_map(|log| Some((cx.image.topic(log.topic_id)?, log.partition)));
+            let body =
+                list_offsets(named.map(|(topic, partition)| (&topic.name, partition, LATEST)));
             if let Some(job) = self.jobs.get_mut(&token) {
                 job.unanswered += 1;
             }
@@ -316,13 +411,19 @@ impl Shares {
         logs: &[LogId],
         result: PeerResult,
     ) {
-        let Some(job) = self.jobs.get_mut(&token) else { return };
+        let Some(job) = self.jobs.get_mut(&token) else {
+            return;
+        };
         job.unanswered -= 1;
         if let Ok(Response::ListOffsets(response)) = result {
             // In the order of the request, with one partition a topic.
             let ends = response.topics.iter().flat_map(|topic| &topic.partitions);
             for (log, end) in logs.iter().zip(ends) {
-                let end = if end.error_code == 0 { Ok(end.offset) } else { Err(end.error_code) };
+                let end = if end.error_code == 0 {
+                    Ok(end.offset)
+                } else {
+                    Err(end.error_code)
+                };
                 let of_log = job.found.iter_mut().filter(|(key, _)| key.log == *log);
                 of_log.for_each(|(_, found)| found.end = end);
             }
@@ -332,7 +433,9 @@ impl Shares {
 
     /// Takes the next step when all have answered.
     fn go_on(&mut self, cx: &mut Context<'_>, token: ReplyToken) {
-        let Some(job) = self.jobs.get_mut(&token).filter(|job| job.unanswered == 0) else { return };
+        let Some(job) = self.jobs.get_mut(&token).filter(|job| job.unanswered == 0) else {
+            return;
+        };
         if job.has_failed && matches!(job.request, Request::AlterShareGroupOffsets(_)) {
             job.retry_at = Some(cx.turn.now + RETRY);
             self.next_deadline = earliest(self.next_deadline, job.retry_at);
@@ -360,10 +463,15 @@ impl Shares {
 
     /// Begins failed jobs again. Returns when the next one is due.
     pub(super) fn retry_jobs(&mut self, cx: &mut Context<'_>) -> Option<Instant> {
-        let due = self.jobs.iter().filter(|(_, job)| job.retry_at.is_some_and(|at| at <= cx.turn.now));
+        let due = self
+            .jobs
+            .iter()
+            .filter(|(_, job)| job.retry_at.is_some_and(|at| at <= cx.turn.now));
         let due: Vec<ReplyToken> = due.map(|(token, _)| *token).collect();
         for token in due {
-            let Some(job) = self.jobs.remove(&token) else { continue };
+            let Some(job) = self.jobs.remove(&token) else {
+                continue;
+            };
             match job.request {
                 Request::AlterShareGroupOffsets(request) if job.retries < RETRIES_MAX => {
                     // From the beginning, because the group may have members by now.
@@ -390,28 +498,55 @@ impl Context<'_> {
 
     /// Each partition of each topic, if there are states of share groups.
     fn all_keys(&self, group: &str) -> Vec<(ShareKey, i64)> {
-        let exists = self.image.topic_named(&TopicName::from(SHARES_TOPIC.name)).is_some();
+        let exists = self
+            .image
+            .topic_named(&TopicName::from(SHARES_TOPIC.name))
+            .is_some();
         let topics = self.image.topics().filter(|_| exists);
-        topics.flat_map(|(id, topic)| keys_of(group, id, topic)).collect()
+        topics
+            .flat_map(|(id, topic)| keys_of(group, id, topic))
+            .collect()
     }
 
-    fn end_job(&mut self, Job { asked, request, found, has_failed, .. }: Job) {
+    fn end_job(
+        &mut self,
+        Job {
+            asked,
+            request,
+            found,
+            has_failed,
+            ..
+        }: Job,
+    ) {
         let (token, version) = (asked.token, asked.version);
         let response: Response = match request {
-            request if has_failed => request.refuse(version, ErrorCode::CoordinatorNotAvailable, ""),
+            request if has_failed => {
+                request.refuse(version, ErrorCode::CoordinatorNotAvailable, "")
+            }
             Request::DescribeShareGroupOffsets(request) => {
-                let groups = request.groups.into_iter().map(|group| self.described(group, &found));
-                DescribeShareGroupOffsetsResponse::default().with_groups(groups.collect()).into()
+                let groups = request
+                    .groups
+                    .into_iter()
+                    .map(|group| self.described(group, &found));
+                DescribeShareGroupOffsetsResponse::default()
+                    .with_groups(groups.collect())
+                    .into()
             }
             Request::DeleteShareGroupOffsets(request) => {
                 let stays = |id| found.keys().all(|key| key.log.topic_id != id);
-                self.groups.forget_share_topics(&mut self.turn, &request.group_id, &stays);
+                self.groups
+                    .forget_share_topics(&mut self.turn, &request.group_id, &stays);
                 self.deleted(&request, &found).into()
             }
             Request::AlterShareGroupOffsets(request) => {
                 let refusal = request.refuse(version, ErrorCode::NotCoordinator, "");
                 let answers = (self.altered(&request), refusal);
-                return self.groups.raise_share_group(&mut self.turn, token, &request.group_id, answers);
+                return self.groups.raise_share_group(
+                    &mut self.turn,
+                    token,
+                    &request.group_id,
+                    answers,
+                );
             }
             Request::DeleteGroups(request) => {
                 return self.delete_groups(asked, request);
@@ -427,30 +562,54 @@ impl Context<'_> {
         group: DescribeShareGroupOffsetsRequestGroup,
         found: &SortedMap<ShareKey, Found>,
     ) -> DescribeShareGroupOffsetsResponseGroup {
-        let answer = DescribeShareGroupOffsetsResponseGroup::default().with_group_id(group.group_id.clone());
+        let answer =
+            DescribeShareGroupOffsetsResponseGroup::default().with_group_id(group.group_id.clone());
         if let Some(error) = self.describe_error(&group) {
             return answer.with_error_code(error.code());
         }
         let partition = |log: Option<LogId>, index: i32| {
-            let empty = DescribeShareGroupOffsetsResponsePartition::default().with_partition_index(index);
-            let key = log.map(|log| ShareKey { group: group.group_id.to_string(), log });
+            let empty =
+                DescribeShareGroupOffsetsResponsePartition::default().with_partition_index(index);
+            let key = log.map(|log| ShareKey {
+                group: group.group_id.to_string(),
+                log,
+            });
             match key.and_then(|key| found.get(&key)) {
                 None => empty.with_start_offset(-1),
-                Some(Found { end: Err(error), .. }) => empty.with_error_code(*error),
-                Some(Found { start, finished, leader_epoch, end: Ok(end) }) => empty
+                Some(Found {
+                    end: Err(error), ..
+                }) => empty.with_error_code(*error),
+                Some(Found {
+                    start,
+                    finished,
+                    leader_epoch,
+                    end: Ok(end),
+                }) => empty
                     .with_start_offset(*start)
                     .with_leader_epoch(*leader_epoch)
-                    .with_lag(end.saturating_sub(*start).saturating_sub((*finished).into()).max(0)),
+                    .with_lag(
+                        end.saturating_sub(*start)
+                            .saturating_sub((*finished).into())
+                            .max(0),
+                    ),
             }
         };
         let topics = match &group.topics {
             Some(topics) => topics
                 .iter()
                 .map(|topic| {
-                    let id = self.image.topic_named(&TopicName::from(topic.topic_name.as_str()));
+                    let id = self
+                        .image
+                        .topic_named(&TopicName::from(topic.topic_name.as_str()));
                     let id = id.map(|(id, _)| id);
                     let partitions = topic.partitions.iter().map(|index| {
-                        partition(id.map(|topic_id| LogId { topic_id, partition: (*index).into() }), *index)
+                        partition(
+                            id.map(|topic_id| LogId {
+                                topic_id,
+                                partition: (*index).into(),
+                            }),
+                            *index,
+                        )
                     });
                     DescribeShareGroupOffsetsResponseTopic::default()
                         .with_topic_name(topic.topic_name.clone())
@@ -460,11 +619,19 @@ impl Context<'_> {
                 .collect(),
             None => {
                 let mut topics: Vec<DescribeShareGroupOffsetsResponseTopic> = Vec::new();
-                for log in found.keys().filter(|key| key.group == group.group_id.as_str()).map(|key| key.log)
+                for log in found
+                    .keys()
+                    .filter(|key| key.group == group.group_id.as_str())
+                    .map(|key| key.log)
                 {
-                    let Some(topic) = self.image.topic(log.topic_id) else { continue };
+                    let Some(topic) = self.image.topic(log.topic_id) else {
+                        continue;
+                    };
                     let partition = partition(Some(log), log.partition.0);
-                    match topics.last_mut().filter(|topic| topic.topic_id == log.topic_id.0) {
+                    match topics
+                        .last_mut()
+                        .filter(|topic| topic.topic_id == log.topic_id.0)
+                    {
                         Some(topic) => topic.partitions.push(partition),
                         None => topics.push(
                             DescribeShareGroupOffsetsResponseTopic::default()
@@ -492,7 +659,9 @@ impl Context<'_> {
     /// The answer when the new offsets are written.
     fn altered(&self, request: &AlterShareGroupOffsetsRequest) -> AlterShareGroupOffsetsResponse {
         let topics = request.topics.iter().map(|topic| {
-            let known = self.image.topic_named(&TopicName::from(topic.topic_name.as_str()));
+            let known = self
+                .image
+                .topic_named(&TopicName::from(topic.topic_name.as_str()));
             let partitions = topic.partitions.iter().map(|asked| {
                 let index = PartitionIndex(asked.partition_index);
                 let exists = known.is_some_and(|(_, topic)| topic.partitions.contains_key(&index));
@@ -515,12 +684,17 @@ impl Context<'_> {
         found: &SortedMap<ShareKey, Found>,
     ) -> DeleteShareGroupOffsetsResponse {
         let topics = request.topics.iter().map(|topic| {
-            let answer =
-                DeleteShareGroupOffsetsResponseTopic::default().with_topic_name(topic.topic_name.clone());
+            let answer = DeleteShareGroupOffsetsResponseTopic::default()
+                .with_topic_name(topic.topic_name.clone());
             let unknown = ErrorCode::UnknownTopicOrPartition.code();
-            match self.image.topic_named(&TopicName::from(topic.topic_name.as_str())) {
+            match self
+                .image
+                .topic_named(&TopicName::from(topic.topic_name.as_str()))
+            {
                 None => answer.with_error_code(unknown),
-                Some((id, _)) if found.keys().any(|key| key.log.topic_id == id) => answer.with_topic_id(id.0),
+                Some((id, _)) if found.keys().any(|key| key.log.topic_id == id) => {
+                    answer.with_topic_id(id.0)
+                }
                 Some(_) => answer.with_error_code(unknown).with_error_message(Some(
                     StrBytes::from_static_str("There is no offset information to delete."),
                 )),
@@ -529,15 +703,40 @@ impl Context<'_> {
         DeleteShareGroupOffsetsResponse::default().with_responses(topics.collect())
     }
 
-    fn delete_groups(&mut self, Asked { token, version, client, .. }: Asked, request: DeleteGroupsRequest) {
-        self.groups.handle(&mut self.turn, token, version, client.unwrap_or_default(), request.into());
+    fn delete_groups(
+        &mut self,
+        Asked {
+            token,
+            version,
+            client,
+            ..
+        }: Asked,
+        request: DeleteGroupsRequest,
+    ) {
+        self.groups.handle(
+            &mut self.turn,
+            token,
+            version,
+            client.unwrap_or_default(),
+            request.into(),
+        );
     }
 }
 
 fn keys_of(group: &str, topic_id: TopicId, topic: &Topic) -> impl Iterator<Item = (ShareKey, i64)> {
     let partitions = topic.partitions.keys().copied();
-    partitions
-        .map(move |partition| (ShareKey { group: group.to_owned(), log: LogId { topic_id, partition } }, 0))
+    partitions.map(move |partition| {
+        (
+            ShareKey {
+                group: group.to_owned(),
+                log: LogId {
+                    topic_id,
+                    partition,
+                },
+            },
+            0,
+        )
+    })
 }
 
 fn wire(topic: &TopicName) -> messages::TopicName {
@@ -550,24 +749,43 @@ impl Verb {
         macro_rules! body {
             ($request:ident, $module:ident, $topic:ident, |$start:ident, $partition:ident| $set:expr) => {{
                 let topics = keys.iter().map(|(key, $start)| {
-                    let $partition = $module::PartitionData::default().with_partition(key.log.partition.0);
-                    $module::$topic::default().with_topic_id(key.log.topic_id.0).with_partitions(vec![$set])
+                    let $partition =
+                        $module::PartitionData::default().with_partition(key.log.partition.0);
+                    $module::$topic::default()
+                        .with_topic_id(key.log.topic_id.0)
+                        .with_partitions(vec![$set])
                 });
                 let group = StrBytes::from_string(group.to_owned());
-                $request::default().with_group_id(group).with_topics(topics.collect()).into()
+                $request::default()
+                    .with_group_id(group)
+                    .with_topics(topics.collect())
+                    .into()
             }};
         }
         match self {
             Verb::Read => {
-                body!(ReadShareGroupStateSummaryRequest, summary, ReadStateSummaryData, |_start, asked| asked)
+                body!(
+                    ReadShareGroupStateSummaryRequest,
+                    summary,
+                    ReadStateSummaryData,
+                    |_start, asked| asked
+                )
             }
             Verb::Delete => {
-                body!(DeleteShareGroupStateRequest, delete, DeleteStateData, |_start, asked| asked)
+                body!(
+                    DeleteShareGroupStateRequest,
+                    delete,
+                    DeleteStateData,
+                    |_start, asked| asked
+                )
             }
             Verb::Write(epoch) => {
-                body!(InitializeShareGroupStateRequest, initialize, InitializeStateData, |start, asked| asked
-                    .with_state_epoch(epoch)
-                    .with_start_offset(*start))
+                body!(
+                    InitializeShareGroupStateRequest,
+                    initialize,
+                    InitializeStateData,
+                    |start, asked| asked.with_state_epoch(epoch).with_start_offset(*start)
+                )
             }
         }
     }

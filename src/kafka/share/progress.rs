@@ -30,7 +30,12 @@ pub fn share_progress(shares: &Shares) -> impl Iterator<Item = (LogId, ShareProg
             start: records.start(),
             has_begun: records.has_stored_start(),
             read_committed: shared.config.read_committed,
-            members: shares.schedule.sessions(key).iter().map(|session| session.1.clone()).collect(),
+            members: shares
+                .schedule
+                .sessions(key)
+                .iter()
+                .map(|session| session.1.clone())
+                .collect(),
         };
         Some((key.log, progress))
     })

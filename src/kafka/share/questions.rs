@@ -13,8 +13,8 @@ use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListO
 use tabmq_protocol::messages::read_share_group_state_request::{self as read, ReadStateData};
 use tabmq_protocol::messages::write_share_group_state_request::{self as write, WriteStateData};
 use tabmq_protocol::messages::{
-    self, DescribeShareGroupOffsetsRequest, FetchRequest, ListOffsetsRequest, ReadShareGroupStateRequest,
-    WriteShareGroupStateRequest,
+    self, DescribeShareGroupOffsetsRequest, FetchRequest, ListOffsetsRequest,
+    ReadShareGroupStateRequest, WriteShareGroupStateRequest,
 };
 use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
@@ -54,23 +54,35 @@ pub(super) fn list_offsets<'a>(
     partitions: impl Iterator<Item = (&'a TopicName, PartitionIndex, i64)>,
 ) -> ListOffsetsRequest {
     let topics = partitions.map(|(topic, partition, timestamp)| {
-        let partition =
-            ListOffsetsPartition::default().with_partition_index(partition.0).with_timestamp(timestamp);
+        let partition = ListOffsetsPartition::default()
+            .with_partition_index(partition.0)
+            .with_timestamp(timestamp);
         ListOffsetsTopic::default()
-            .with_name(messages::TopicName(StrBytes::from_string(topic.to_string())))
+            .with_name(messages::TopicName(StrBytes::from_string(
+                topic.to_string(),
+            )))
             .with_partitions(vec![partition])
     });
-    ListOffsetsRequest::default().with_replica_id(messages::BrokerId(-1)).with_topics(topics.collect())
+    ListOffsetsRequest::default()
+        .with_replica_id(messages::BrokerId(-1))
+        .with_topics(topics.collect())
 }
 
 /// A Fetch of about `bytes` from a position in a partition.
-pub(super) fn fetch_body(log: LogId, position: i64, bytes: usize, read_committed: bool) -> FetchRequest {
+pub(super) fn fetch_body(
+    log: LogId,
+    position: i64,
+    bytes: usize,
+    read_committed: bool,
+) -> FetchRequest {
     let bytes = i32::try_from(bytes).unwrap_or(i32::MAX);
     let partition = FetchPartition::default()
         .with_partition(log.partition.0)
         .with_fetch_offset(position)
         .with_partition_max_bytes(bytes);
-    let topic = FetchTopic::default().with_topic_id(log.topic_id.0).with_partitions(vec![partition]);
+    let topic = FetchTopic::default()
+        .with_topic_id(log.topic_id.0)
+        .with_partitions(vec![partition]);
     FetchRequest::default()
         .with_max_bytes(bytes)
         .with_isolation_level(if read_committed { READ_COMMITTED } else { 0 })
@@ -87,8 +99,15 @@ impl Shares {
         question: Question,
     ) {
         let timeout = cx.config.request_timeout();
-        let lane = if let Question::DeadLetters(..) = question { Lane::DeadLetters } else { Lane::Shares };
-        let id = cx.turn.fx.request(Asker::Shares, to, lane, body.into(), timeout);
+        let lane = if let Question::DeadLetters(..) = question {
+            Lane::DeadLetters
+        } else {
+            Lane::Shares
+        };
+        let id = cx
+            .turn
+            .fx
+            .request(Asker::Shares, to, lane, body.into(), timeout);
         self.questions.insert(id, question);
     }
 
@@ -110,14 +129,20 @@ impl Shares {
 
     /// Asks the share coordinator how far the group is.
     pub(super) fn ask_state(&mut self, cx: &mut Context<'_>, key: &ShareKey) {
-        let Some(coordinator) = self.share_coordinator(cx, key) else { return };
-        let Some(shared) = self.partitions.get_mut(key) else { return };
+        let Some(coordinator) = self.share_coordinator(cx, key) else {
+            return;
+        };
+        let Some(shared) = self.partitions.get_mut(key) else {
+            return;
+        };
         shared.is_asking = true;
         let epoch = shared.epoch;
-        let partition =
-            read::PartitionData::default().with_partition(key.log.partition.0).with_leader_epoch(epoch.0);
-        let topic =
-            ReadStateData::default().with_topic_id(key.log.topic_id.0).with_partitions(vec![partition]);
+        let partition = read::PartitionData::default()
+            .with_partition(key.log.partition.0)
+            .with_leader_epoch(epoch.0);
+        let topic = ReadStateData::default()
+            .with_topic_id(key.log.topic_id.0)
+            .with_partitions(vec![partition]);
         let body = ReadShareGroupStateRequest::default()
             .with_group_id(StrBytes::from_string(key.group.clone()))
             .with_topics(vec![topic]);
@@ -126,7 +151,9 @@ impl Shares {
 
     /// Asks the group coordinator about a partition without a state. It has a start offset for one that was added.
     fn ask_added(&mut self, cx: &mut Context<'_>, key: &ShareKey) {
-        let Some(shared) = self.partitions.get(key) else { return };
+        let Some(shared) = self.partitions.get(key) else {
+            return;
+        };
         if key.log.partition.0 == 0 || shared.config.start == ShareStart::Earliest {
             return self.ask_start(cx, key, None);
         }
@@ -165,22 +192,39 @@ impl Shares {
 
     /// Asks the replicas where a new group begins.
     fn ask_start(&mut self, cx: &mut Context<'_>, key: &ShareKey, timestamp: Option<i64>) {
-        let Some(shared) = self.partitions.get(key) else { return };
+        let Some(shared) = self.partitions.get(key) else {
+            return;
+        };
         let epoch = shared.epoch;
         let timestamp = timestamp.unwrap_or(match shared.config.start {
             ShareStart::Earliest => EARLIEST,
             ShareStart::Latest => LATEST,
-            ShareStart::Since(duration) => {
-                cx.turn.date().as_timestamp().saturating_sub(duration.as_millis() as i64).max(0)
-            }
+            ShareStart::Since(duration) => cx
+                .turn
+                .date()
+                .as_timestamp()
+                .saturating_sub(duration.as_millis() as i64)
+                .max(0),
         });
-        let Some(topic) = cx.image.topic(key.log.topic_id) else { return self.retry_later(cx, key) };
+        let Some(topic) = cx.image.topic(key.log.topic_id) else {
+            return self.retry_later(cx, key);
+        };
         let body = list_offsets([(&topic.name, key.log.partition, timestamp)].into_iter());
-        self.ask(cx, cx.config.node_id, body, Question::Start(key.clone(), epoch));
+        self.ask(
+            cx,
+            cx.config.node_id,
+            body,
+            Question::Start(key.clone(), epoch),
+        );
     }
 
     /// Sends the group's new state to the share coordinator.
-    pub(super) fn ask_to_write(&mut self, cx: &mut Context<'_>, key: &ShareKey, state: &ShareState) {
+    pub(super) fn ask_to_write(
+        &mut self,
+        cx: &mut Context<'_>,
+        key: &ShareKey,
+        state: &ShareState,
+    ) {
         let Some(coordinator) = self.share_coordinator(cx, key) else {
             self.touch(key);
             return self.write_ended(cx, key, Err(ErrorCode::CoordinatorNotAvailable));
@@ -199,12 +243,18 @@ impl Shares {
             .with_start_offset(state.start)
             .with_delivery_complete_count(state.finished)
             .with_state_batches(batches.collect());
-        let topic =
-            WriteStateData::default().with_topic_id(key.log.topic_id.0).with_partitions(vec![partition]);
+        let topic = WriteStateData::default()
+            .with_topic_id(key.log.topic_id.0)
+            .with_partitions(vec![partition]);
         let body = WriteShareGroupStateRequest::default()
             .with_group_id(StrBytes::from_string(key.group.clone()))
             .with_topics(vec![topic]);
-        self.ask(cx, coordinator, body, Question::Write(key.clone(), LeaderEpoch(state.leader_epoch)));
+        self.ask(
+            cx,
+            coordinator,
+            body,
+            Question::Write(key.clone(), LeaderEpoch(state.leader_epoch)),
+        );
     }
 
     /// Takes the result of a request of `Asker::Shares`.
@@ -220,7 +270,11 @@ impl Shares {
             | Question::DeadLetters(key, epoch, _),
         ) = &question
         {
-            if self.partitions.get(key).is_none_or(|shared| shared.epoch != *epoch) {
+            if self
+                .partitions
+                .get(key)
+                .is_none_or(|shared| shared.epoch != *epoch)
+            {
                 return;
             }
             self.touch(key);
@@ -233,7 +287,9 @@ impl Shares {
                 let code = match result {
                     Ok(Response::WriteShareGroupState(response)) => {
                         let topic = response.results.first();
-                        topic.and_then(|topic| topic.partitions.first()).map(|partition| partition.error_code)
+                        topic
+                            .and_then(|topic| topic.partitions.first())
+                            .map(|partition| partition.error_code)
                     }
                     _ => None,
                 };
@@ -241,12 +297,18 @@ impl Shares {
                 self.write_ended(cx, &key, error.map_or(Ok(()), Err));
             }
             (Some(Question::Records(key, _)), result) => self.shared_read(cx, &key, result),
-            (Some(Question::Originals(key, _, dead)), result) => self.originals_read(cx, &key, dead, result),
-            (Some(Question::DeadLetters(key, _, dead)), result) => self.dead_written(cx, &key, &dead, result),
+            (Some(Question::Originals(key, _, dead)), result) => {
+                self.originals_read(cx, &key, dead, result)
+            }
+            (Some(Question::DeadLetters(key, _, dead)), result) => {
+                self.dead_written(cx, &key, &dead, result)
+            }
             (Some(Question::States(token, group)), result) => {
                 self.states_answered(cx, token, &group, result);
             }
-            (Some(Question::Ends(token, logs)), result) => self.ends_answered(cx, token, &logs, result),
+            (Some(Question::Ends(token, logs)), result) => {
+                self.ends_answered(cx, token, &logs, result)
+            }
             (None, _) => {}
         }
     }
@@ -288,7 +350,10 @@ impl Shares {
             _ => None,
         };
         let found = found.and_then(|topic| topic.partitions.into_iter().next());
-        match found.filter(|found| found.error_code == 0).map(|found| found.offset) {
+        match found
+            .filter(|found| found.error_code == 0)
+            .map(|found| found.offset)
+        {
             None => self.retry_later(cx, key),
             // All records are older.
             Some(..0) => self.ask_start(cx, key, Some(LATEST)),
@@ -304,15 +369,21 @@ impl Shares {
     }
 
     fn write_ended(&mut self, cx: &mut Context<'_>, key: &ShareKey, result: Result<(), ErrorCode>) {
-        let Some(shared) = self.partitions.get_mut(key) else { return };
-        let Some(records) = &mut shared.records else { return };
+        let Some(shared) = self.partitions.get_mut(key) else {
+            return;
+        };
+        let Some(records) = &mut shared.records else {
+            return;
+        };
         let number = records.end_write(result.is_ok());
         match result {
             Ok(()) => self.written(key, number, AckResult::Done),
             // Another broker leads the partition now, or the group was deleted.
-            Err(ErrorCode::FencedLeaderEpoch | ErrorCode::FencedStateEpoch | ErrorCode::InvalidRequest) => {
-                self.forget(key)
-            }
+            Err(
+                ErrorCode::FencedLeaderEpoch
+                | ErrorCode::FencedStateEpoch
+                | ErrorCode::InvalidRequest,
+            ) => self.forget(key),
             Err(_) => {
                 shared.retry_at = Some(cx.turn.now + RETRY);
                 let message = "The share coordinator could not write the acknowledgement.";

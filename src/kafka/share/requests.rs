@@ -16,7 +16,8 @@ use tabmq_protocol::messages::share_fetch_response::{
     self as fetched, AcquiredRecords, PartitionData, ShareFetchableTopicResponse,
 };
 use tabmq_protocol::messages::{
-    self, GroupId, ShareAcknowledgeRequest, ShareAcknowledgeResponse, ShareFetchRequest, ShareFetchResponse,
+    self, GroupId, ShareAcknowledgeRequest, ShareAcknowledgeResponse, ShareFetchRequest,
+    ShareFetchResponse,
 };
 use tabmq_protocol::{ErrorCode, Refuse, Response, StrBytes};
 
@@ -69,14 +70,21 @@ macro_rules! acks {
 
 fn forgotten_by(request: &ShareFetchRequest) -> impl Iterator<Item = LogId> {
     request.forgotten_topics_data.iter().flat_map(|topic| {
-        let log = |index: &i32| LogId { topic_id: TopicId(topic.topic_id), partition: (*index).into() };
+        let log = |index: &i32| LogId {
+            topic_id: TopicId(topic.topic_id),
+            partition: (*index).into(),
+        };
         topic.partitions.iter().map(log)
     })
 }
 
 /// Checks that do not need the partition.
 fn is_valid(acks: &[Ack], version: i16, renews: bool) -> bool {
-    let newest = if version >= RENEW_VERSION { RENEW } else { RENEW - 1 };
+    let newest = if version >= RENEW_VERSION {
+        RENEW
+    } else {
+        RENEW - 1
+    };
     let mut end = -1;
     acks.iter().all(|ack| {
         let in_order = ack.first <= ack.last && ack.first >= end;
@@ -86,7 +94,10 @@ fn is_valid(acks: &[Ack], version: i16, renews: bool) -> bool {
             1 => true,
             count => ack.last.checked_sub(ack.first) == Some(count as i64 - 1),
         };
-        let known = ack.types.iter().all(|kind| (0..=newest).contains(kind) && (*kind != RENEW || renews));
+        let known = ack
+            .types
+            .iter()
+            .all(|kind| (0..=newest).contains(kind) && (*kind != RENEW || renews));
         in_order && one_or_each && known
     })
 }
@@ -108,30 +119,44 @@ impl Shares {
     ) {
         match self.accept_share_fetch(cx, &asked, &request, skipped) {
             Ok(waiting) => self.park(asked.token, waiting),
-            Err((error, message)) => {
-                cx.turn.fx.reply(asked.token, request.refuse(asked.version, error, &message))
-            }
+            Err((error, message)) => cx
+                .turn
+                .fx
+                .reply(asked.token, request.refuse(asked.version, error, &message)),
         }
     }
 
     /// The partitions that a request fetches because they are in its session.
     #[doc(hidden)]
     pub fn session_partitions(&self, request: &ShareFetchRequest) -> Vec<LogId> {
-        let (Some(group), Some(member)) = (&request.group_id, &request.member_id) else { return Vec::new() };
+        let (Some(group), Some(member)) = (&request.group_id, &request.member_id) else {
+            return Vec::new();
+        };
         let fetches = request.share_session_epoch > OPENS && !request.is_renew_ack;
-        let session = self.sessions.get(&(group.to_string(), member.to_string())).filter(|_| fetches);
+        let session = self
+            .sessions
+            .get(&(group.to_string(), member.to_string()))
+            .filter(|_| fetches);
         let forgotten: SortedSet<LogId> = forgotten_by(request).collect();
-        let logs = session.into_iter().flat_map(|session| session.partitions.iter().copied());
+        let logs = session
+            .into_iter()
+            .flat_map(|session| session.partitions.iter().copied());
         logs.filter(|log| !forgotten.contains(log)).collect()
     }
 
     /// Takes a ShareAcknowledge. `tick` answers it, unless it is refused.
-    pub fn acknowledge(&mut self, cx: &mut Context<'_>, asked: Asked, request: ShareAcknowledgeRequest) {
+    pub fn acknowledge(
+        &mut self,
+        cx: &mut Context<'_>,
+        asked: Asked,
+        request: ShareAcknowledgeRequest,
+    ) {
         match self.accept_share_acknowledge(cx, &asked, &request) {
             Ok(waiting) => self.park(asked.token, waiting),
-            Err((error, message)) => {
-                cx.turn.fx.reply(asked.token, request.refuse(asked.version, error, &message))
-            }
+            Err((error, message)) => cx
+                .turn
+                .fx
+                .reply(asked.token, request.refuse(asked.version, error, &message)),
         }
     }
 
@@ -139,7 +164,11 @@ impl Shares {
         for (log, _) in &waiting.acks {
             self.schedule.watch(&waiting.session.0, *log, token);
         }
-        if let Some(session) = self.sessions.get_mut(&waiting.session).filter(|_| waiting.fetch.is_some()) {
+        if let Some(session) = self
+            .sessions
+            .get_mut(&waiting.session)
+            .filter(|_| waiting.fetch.is_some())
+        {
             session.waiting.push(token);
         }
         self.schedule.mark(Task::Request(token));
@@ -157,14 +186,20 @@ impl Shares {
             return refused(ErrorCode::UnsupportedVersion, "");
         }
         let Some(group) = group else {
-            return refused(ErrorCode::InvalidRequest, "Invalid group id in the request.");
+            return refused(
+                ErrorCode::InvalidRequest,
+                "Invalid group id in the request.",
+            );
         };
         match member.filter(|member| !member.is_empty() && member.len() <= SHARE_MEMBER_ID_MAX) {
             Some(member) => {
                 self.configure(group.as_str(), cx.share_config(group.as_str()));
                 Ok((group.to_string(), member.to_string()))
             }
-            None => refused(ErrorCode::InvalidRequest, "Invalid member id in the request."),
+            None => refused(
+                ErrorCode::InvalidRequest,
+                "Invalid member id in the request.",
+            ),
         }
     }
 
@@ -177,7 +212,10 @@ impl Shares {
         if let Some(error) = cx.share_error(*log) {
             return AckResult::Failed(error, "");
         }
-        self.touch(&ShareKey { group: group.clone(), log: *log });
+        self.touch(&ShareKey {
+            group: group.clone(),
+            log: *log,
+        });
         let shared = self.shared(cx, group, *log);
         let Some((records, config)) =
             shared.and_then(|shared| Some((shared.records.as_mut()?, shared.config)))
@@ -217,7 +255,8 @@ impl Shares {
         request: &ShareFetchRequest,
         skipped: Vec<LogId>,
     ) -> Result<Waiting, Refused> {
-        let session = self.share_session(cx, request.group_id.as_ref(), request.member_id.as_ref())?;
+        let session =
+            self.share_session(cx, request.group_id.as_ref(), request.member_id.as_ref())?;
         let limits = [
             ("maxBytes", request.max_bytes),
             ("minBytes", request.min_bytes),
@@ -226,12 +265,21 @@ impl Shares {
         ];
         if request.is_renew_ack && limits.iter().any(|(_, value)| *value != 0) {
             let wrong = limits.iter().filter(|(_, value)| *value != 0);
-            let wrong: String = wrong.map(|(name, _)| format!("{name} must be set to 0, ")).collect();
-            return refused(ErrorCode::InvalidRequest, &format!("{wrong}if isRenewAck is true."));
+            let wrong: String = wrong
+                .map(|(name, _)| format!("{name} must be set to 0, "))
+                .collect();
+            return refused(
+                ErrorCode::InvalidRequest,
+                &format!("{wrong}if isRenewAck is true."),
+            );
         }
         let named = acks!(request.topics);
         let epoch = request.share_session_epoch;
-        let acks: Vec<Acks> = named.iter().filter(|(_, acks)| !acks.is_empty()).cloned().collect();
+        let acks: Vec<Acks> = named
+            .iter()
+            .filter(|(_, acks)| !acks.is_empty())
+            .cloned()
+            .collect();
         if epoch == OPENS && !acks.is_empty() {
             return refused(ErrorCode::InvalidRequest, "");
         }
@@ -241,7 +289,8 @@ impl Shares {
             self.sessions.acknowledge(&session, epoch).map(|()| None)
         } else {
             let added = named.into_iter().map(|(log, _)| log).collect();
-            self.sessions.fetch(&mut self.schedule, &session, epoch, conn, added, &forgotten)
+            self.sessions
+                .fetch(&mut self.schedule, &session, epoch, conn, added, &forgotten)
         };
         let first = first.map_err(|error| (error, String::new()))?;
         let results = self.acknowledge_all(cx, asked, &session, acks, request.is_renew_ack);
@@ -260,7 +309,13 @@ impl Shares {
             found: Vec::new(),
         };
         let closes = epoch == CLOSES;
-        Ok(Waiting { session, conn, closes, acks: results, fetch: Some(fetch) })
+        Ok(Waiting {
+            session,
+            conn,
+            closes,
+            acks: results,
+            fetch: Some(fetch),
+        })
     }
 
     fn accept_share_acknowledge(
@@ -269,28 +324,52 @@ impl Shares {
         asked: &Asked,
         request: &ShareAcknowledgeRequest,
     ) -> Result<Waiting, Refused> {
-        let session = self.share_session(cx, request.group_id.as_ref(), request.member_id.as_ref())?;
+        let session =
+            self.share_session(cx, request.group_id.as_ref(), request.member_id.as_ref())?;
         let epoch = request.share_session_epoch;
-        self.sessions.acknowledge(&session, epoch).map_err(|error| (error, String::new()))?;
-        let acks = self.acknowledge_all(cx, asked, &session, acks!(request.topics), request.is_renew_ack);
+        self.sessions
+            .acknowledge(&session, epoch)
+            .map_err(|error| (error, String::new()))?;
+        let acks = self.acknowledge_all(
+            cx,
+            asked,
+            &session,
+            acks!(request.topics),
+            request.is_renew_ack,
+        );
         let (conn, closes) = (asked.conn, epoch == CLOSES);
-        Ok(Waiting { session, conn, closes, acks, fetch: None })
+        Ok(Waiting {
+            session,
+            conn,
+            closes,
+            acks,
+            fetch: None,
+        })
     }
 
     /// Answers a member's request, and closes its session if it asked for that.
     pub(super) fn answer_member(&mut self, cx: &mut Context<'_>, token: ReplyToken) {
-        let Some(waiting) = self.waiting.remove(&token) else { return };
+        let Some(waiting) = self.waiting.remove(&token) else {
+            return;
+        };
         for (log, _) in &waiting.acks {
             self.schedule.unwatch(&waiting.session.0, *log, token);
         }
         let mut candidates = Vec::new();
         if let Some(session) = self.sessions.get_mut(&waiting.session) {
             session.waiting.retain(|other| *other != token);
-            if waiting.fetch.as_ref().is_some_and(|fetch| fetch.first.is_some()) {
+            if waiting
+                .fetch
+                .as_ref()
+                .is_some_and(|fetch| fetch.first.is_some())
+            {
                 candidates.extend(&session.candidates);
             }
         }
-        let lock = cx.share_config(&waiting.session.0).lock_duration.as_millis() as i32;
+        let lock = cx
+            .share_config(&waiting.session.0)
+            .lock_duration
+            .as_millis() as i32;
         let response: Response = match waiting.fetch {
             Some(fetch) => cx.fetched(fetch, &candidates, &waiting.acks, lock).into(),
             None => cx.acknowledged(&waiting.acks, lock).into(),
@@ -317,9 +396,12 @@ impl Context<'_> {
             if let Some(error) = self.share_error(*log) {
                 let (id, epoch) = self.leader_of(*log);
                 leaders.push(id);
-                let leader =
-                    fetched::LeaderIdAndEpoch::default().with_leader_id(id.0).with_leader_epoch(epoch);
-                let data = empty(log).with_error_code(error.code()).with_current_leader(leader);
+                let leader = fetched::LeaderIdAndEpoch::default()
+                    .with_leader_id(id.0)
+                    .with_leader_epoch(epoch);
+                let data = empty(log)
+                    .with_error_code(error.code())
+                    .with_current_leader(leader);
                 partitions.insert(*log, data);
             }
         }
@@ -330,8 +412,9 @@ impl Context<'_> {
                     .with_last_offset(one.last)
                     .with_delivery_count(one.deliveries)
             });
-            let data =
-                empty(&found.log).with_records(found.records).with_acquired_records(acquired.collect());
+            let data = empty(&found.log)
+                .with_records(found.records)
+                .with_acquired_records(acquired.collect());
             partitions.insert(found.log, data);
         }
         for (log, result) in acks {
@@ -343,7 +426,10 @@ impl Context<'_> {
         }
         let mut topics: Vec<ShareFetchableTopicResponse> = Vec::new();
         for (log, data) in partitions {
-            match topics.last_mut().filter(|topic| topic.topic_id == log.topic_id.0) {
+            match topics
+                .last_mut()
+                .filter(|topic| topic.topic_id == log.topic_id.0)
+            {
                 Some(topic) => topic.partitions.push(data),
                 None => topics.push(
                     ShareFetchableTopicResponse::default()
@@ -352,9 +438,15 @@ impl Context<'_> {
                 ),
             }
         }
-        let nodes = self.endpoints(&leaders).into_iter().map(|(id, host, port)| {
-            fetched::NodeEndpoint::default().with_node_id(id).with_host(host).with_port(port)
-        });
+        let nodes = self
+            .endpoints(&leaders)
+            .into_iter()
+            .map(|(id, host, port)| {
+                fetched::NodeEndpoint::default()
+                    .with_node_id(id)
+                    .with_host(host)
+                    .with_port(port)
+            });
         ShareFetchResponse::default()
             .with_acquisition_lock_timeout_ms(lock)
             .with_responses(topics)
@@ -365,7 +457,8 @@ impl Context<'_> {
         let mut topics: Vec<ShareAcknowledgeTopicResponse> = Vec::new();
         let mut leaders = Vec::new();
         for (log, result) in acks {
-            let mut data = acknowledged::PartitionData::default().with_partition_index(log.partition.0);
+            let mut data =
+                acknowledged::PartitionData::default().with_partition_index(log.partition.0);
             if let AckResult::Failed(error, message) = result {
                 data.error_code = error.code();
                 data.error_message = told(message);
@@ -377,7 +470,10 @@ impl Context<'_> {
                         .with_leader_epoch(epoch);
                 }
             }
-            match topics.iter_mut().find(|topic| topic.topic_id == log.topic_id.0) {
+            match topics
+                .iter_mut()
+                .find(|topic| topic.topic_id == log.topic_id.0)
+            {
                 Some(topic) => topic.partitions.push(data),
                 None => topics.push(
                     ShareAcknowledgeTopicResponse::default()
@@ -386,9 +482,15 @@ impl Context<'_> {
                 ),
             }
         }
-        let nodes = self.endpoints(&leaders).into_iter().map(|(id, host, port)| {
-            acknowledged::NodeEndpoint::default().with_node_id(id).with_host(host).with_port(port)
-        });
+        let nodes = self
+            .endpoints(&leaders)
+            .into_iter()
+            .map(|(id, host, port)| {
+                acknowledged::NodeEndpoint::default()
+                    .with_node_id(id)
+                    .with_host(host)
+                    .with_port(port)
+            });
         ShareAcknowledgeResponse::default()
             .with_acquisition_lock_timeout_ms(lock)
             .with_responses(topics)
@@ -397,7 +499,11 @@ impl Context<'_> {
 
     /// The error if this broker can't share the partition.
     fn share_error(&self, log: LogId) -> Option<ErrorCode> {
-        match self.image.topic(log.topic_id).map(|topic| topic.partitions.contains_key(&log.partition)) {
+        match self
+            .image
+            .topic(log.topic_id)
+            .map(|topic| topic.partitions.contains_key(&log.partition))
+        {
             None => Some(ErrorCode::UnknownTopicId),
             Some(false) => Some(ErrorCode::UnknownTopicOrPartition),
             Some(true) if self.replicas.led(log).is_none() => Some(ErrorCode::NotLeaderOrFollower),
@@ -415,7 +521,11 @@ impl Context<'_> {
     fn endpoints(&self, leaders: &[BrokerId]) -> Vec<(messages::BrokerId, StrBytes, i32)> {
         let named = self.image.brokers().filter(|(id, _)| leaders.contains(id));
         let endpoint = |(id, broker): (BrokerId, &tabmq_controller::BrokerRegistration)| {
-            (messages::BrokerId(id.0), StrBytes::from_string(broker.host.clone()), i32::from(broker.port))
+            (
+                messages::BrokerId(id.0),
+                StrBytes::from_string(broker.host.clone()),
+                i32::from(broker.port),
+            )
         };
         named.map(endpoint).collect()
     }
@@ -433,7 +543,11 @@ mod tests {
                 last: *last,
                 types: types.to_vec(),
             };
-            is_valid(&batches.iter().map(ack).collect::<Vec<_>>(), RENEW_VERSION, renews)
+            is_valid(
+                &batches.iter().map(ack).collect::<Vec<_>>(),
+                RENEW_VERSION,
+                renews,
+            )
         };
         assert!(valid(&[(0, 9, &[1]), (10, 11, &[1, 3])], false));
         assert!(valid(&[(0, 0, &[RENEW])], true));

@@ -50,7 +50,13 @@ impl Schedule {
     /// Marks a partition in each group that has loaded it, fetches it or waits for it.
     pub(super) fn mark_log(&mut self, log: LogId) {
         for (group, _) in self.interests.get(&log).into_iter().flatten() {
-            self.due.insert(Task::Partition(ShareKey { group: group.as_ref().to_owned(), log }), ());
+            self.due.insert(
+                Task::Partition(ShareKey {
+                    group: group.as_ref().to_owned(),
+                    log,
+                }),
+                (),
+            );
         }
     }
 
@@ -83,7 +89,9 @@ impl Schedule {
     }
 
     pub(super) fn set_loaded(&mut self, key: &ShareKey, is_loaded: bool) {
-        self.change(&key.group, key.log, &mut |interest| interest.is_loaded = is_loaded);
+        self.change(&key.group, key.log, &mut |interest| {
+            interest.is_loaded = is_loaded
+        });
     }
 
     /// A session begins or ceases to fetch a partition.
@@ -98,18 +106,23 @@ impl Schedule {
         });
         // Without sessions it is unloaded.
         if is_loaded {
-            self.mark(Task::Partition(ShareKey { group: group.to_owned(), log }));
+            self.mark(Task::Partition(ShareKey {
+                group: group.to_owned(),
+                log,
+            }));
         }
     }
 
     /// True if a member of the group fetches the partition.
     pub(super) fn is_fetched(&self, group: &str, log: LogId) -> bool {
-        self.interest(group, log).is_some_and(|interest| !interest.sessions.is_empty())
+        self.interest(group, log)
+            .is_some_and(|interest| !interest.sessions.is_empty())
     }
 
     /// The sessions that fetch a share partition.
     pub(super) fn sessions(&self, key: &ShareKey) -> &[Rc<SessionKey>] {
-        self.interest(&key.group, key.log).map_or(&[], |interest| &interest.sessions)
+        self.interest(&key.group, key.log)
+            .map_or(&[], |interest| &interest.sessions)
     }
 
     /// Adds a watcher, unless the request has just named the partition.
@@ -122,12 +135,15 @@ impl Schedule {
     }
 
     pub(super) fn unwatch(&mut self, group: &str, log: LogId, token: ReplyToken) {
-        self.change(group, log, &mut |interest| interest.watchers.retain(|watcher| *watcher != token));
+        self.change(group, log, &mut |interest| {
+            interest.watchers.retain(|watcher| *watcher != token)
+        });
     }
 
     /// The waiting requests that acknowledge records of a share partition.
     pub(super) fn watchers(&self, key: &ShareKey) -> &[ReplyToken] {
-        self.interest(&key.group, key.log).map_or(&[], |interest| &interest.watchers)
+        self.interest(&key.group, key.log)
+            .map_or(&[], |interest| &interest.watchers)
     }
 
     fn interest(&self, group: &str, log: LogId) -> Option<&Interest> {
@@ -158,8 +174,14 @@ mod tests {
     use super::*;
 
     fn key(group: &str, index: i32) -> ShareKey {
-        let log = LogId { topic_id: TopicId(Uuid::from_u128(1)), partition: PartitionIndex(index) };
-        ShareKey { group: group.to_owned(), log }
+        let log = LogId {
+            topic_id: TopicId(Uuid::from_u128(1)),
+            partition: PartitionIndex(index),
+        };
+        ShareKey {
+            group: group.to_owned(),
+            log,
+        }
     }
 
     #[test]

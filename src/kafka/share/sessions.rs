@@ -57,7 +57,14 @@ impl Sessions {
             if self.open.len() >= SESSIONS_MAX {
                 return Err(ErrorCode::ShareSessionLimitReached);
             }
-            self.open.insert(key.clone(), Session { epoch, conn, ..Session::default() });
+            self.open.insert(
+                key.clone(),
+                Session {
+                    epoch,
+                    conn,
+                    ..Session::default()
+                },
+            );
         }
         let session = self.continued(key, epoch)?;
         let member = Rc::new(key.clone());
@@ -96,7 +103,10 @@ impl Sessions {
     }
 
     fn continued(&mut self, key: &SessionKey, epoch: i32) -> Result<&mut Session, ErrorCode> {
-        let session = self.open.get_mut(key).ok_or(ErrorCode::ShareSessionNotFound)?;
+        let session = self
+            .open
+            .get_mut(key)
+            .ok_or(ErrorCode::ShareSessionNotFound)?;
         if session.epoch != epoch {
             return Err(ErrorCode::InvalidShareSessionEpoch);
         }
@@ -106,15 +116,23 @@ impl Sessions {
 
     /// Closes a session. False if there was none.
     pub(super) fn close(&mut self, schedule: &mut Schedule, key: &SessionKey) -> bool {
-        let Some(session) = self.open.remove(key) else { return false };
+        let Some(session) = self.open.remove(key) else {
+            return false;
+        };
         let member = Rc::new(key.clone());
-        session.partitions.iter().for_each(|log| schedule.set_fetched(&member, *log, false));
+        session
+            .partitions
+            .iter()
+            .for_each(|log| schedule.set_fetched(&member, *log, false));
         true
     }
 
     /// Closes the sessions of a connection.
     pub(super) fn disconnected(&mut self, schedule: &mut Schedule, conn: Conn) -> Vec<SessionKey> {
-        let of_conn = self.open.iter().filter(|(_, session)| session.conn == Some(conn));
+        let of_conn = self
+            .open
+            .iter()
+            .filter(|(_, session)| session.conn == Some(conn));
         let keys: Vec<SessionKey> = of_conn.map(|(key, _)| key.clone()).collect();
         for key in &keys {
             self.close(schedule, key);
@@ -129,7 +147,10 @@ mod tests {
     use tabmq_base::types::{PartitionIndex, TopicId};
 
     fn log(index: i32) -> LogId {
-        LogId { topic_id: TopicId(tabmq_base::types::Uuid::from_u128(1)), partition: PartitionIndex(index) }
+        LogId {
+            topic_id: TopicId(tabmq_base::types::Uuid::from_u128(1)),
+            partition: PartitionIndex(index),
+        }
     }
 
     #[test]
@@ -141,12 +162,31 @@ mod tests {
             sessions.fetch(schedule, &key, 1, conn, vec![], &[]),
             Err(ErrorCode::ShareSessionNotFound)
         );
-        assert_eq!(sessions.fetch(schedule, &key, 0, conn, vec![log(0), log(1)], &[]), Ok(Some(log(0))));
-        assert_eq!(sessions.fetch(schedule, &key, 1, conn, vec![log(2)], &[log(0)]), Ok(Some(log(2))));
-        assert_eq!(sessions.acknowledge(&key, 1), Err(ErrorCode::InvalidShareSessionEpoch));
+        assert_eq!(
+            sessions.fetch(schedule, &key, 0, conn, vec![log(0), log(1)], &[]),
+            Ok(Some(log(0)))
+        );
+        assert_eq!(
+            sessions.fetch(schedule, &key, 1, conn, vec![log(2)], &[log(0)]),
+            Ok(Some(log(2)))
+        );
+        assert_eq!(
+            sessions.acknowledge(&key, 1),
+            Err(ErrorCode::InvalidShareSessionEpoch)
+        );
         assert_eq!(sessions.acknowledge(&key, 2), Ok(()));
-        assert_eq!(sessions.fetch(schedule, &key, 3, conn, vec![], &[]), Ok(Some(log(1))));
-        assert!(sessions.get_mut(&key).unwrap().candidates.iter().eq(&[log(1), log(2)]));
+        assert_eq!(
+            sessions.fetch(schedule, &key, 3, conn, vec![], &[]),
+            Ok(Some(log(1)))
+        );
+        assert!(
+            sessions
+                .get_mut(&key)
+                .unwrap()
+                .candidates
+                .iter()
+                .eq(&[log(1), log(2)])
+        );
         assert!(schedule.is_fetched("g", log(2)) && !schedule.is_fetched("g", log(0)));
         assert_eq!(sessions.disconnected(schedule, Conn(1)).len(), 1);
         assert!(!sessions.close(schedule, &key) && !schedule.is_fetched("g", log(2)));

@@ -40,11 +40,16 @@ impl BoundedMemory {
     /// Takes records again if the refused append fits now. One that can never fit holds up no others.
     pub fn look_for_room(&mut self) {
         let (used, max) = (self.used_bytes, self.limit());
-        self.wanted_bytes.take_if(|wanted| used + *wanted <= max || (*wanted > max / 2 && used <= max / 2));
+        self.wanted_bytes
+            .take_if(|wanted| used + *wanted <= max || (*wanted > max / 2 && used <= max / 2));
     }
 
     fn limit(&self) -> u64 {
-        if self.is_unbounded { u64::MAX / 2 } else { self.bytes_max }
+        if self.is_unbounded {
+            u64::MAX / 2
+        } else {
+            self.bytes_max
+        }
     }
 
     fn admit(&mut self, log: LogId, size: u64, claim: Claim) -> Result<(), IoError> {
@@ -72,10 +77,12 @@ impl BoundedMemory {
 impl SyncStorage for BoundedMemory {
     fn execute(&mut self, op: IoOp) -> IoResult {
         match (&op, op.log()) {
-            (IoOp::Append { log, chunks, .. }, _) => match self.admit(*log, weight(chunks), op.claim()) {
-                Ok(()) => self.memory.execute(op),
-                Err(error) => IoResult::Failed(error),
-            },
+            (IoOp::Append { log, chunks, .. }, _) => {
+                match self.admit(*log, weight(chunks), op.claim()) {
+                    Ok(()) => self.memory.execute(op),
+                    Err(error) => IoResult::Failed(error),
+                }
+            }
             (IoOp::Read { .. }, _) | (_, None) => self.memory.execute(op),
             (_, Some(log)) => {
                 if matches!(op, IoOp::Truncate { .. } | IoOp::DeleteLog { .. }) {
@@ -83,7 +90,8 @@ impl SyncStorage for BoundedMemory {
                 }
                 Change::each_of(op, &mut |change| {
                     let freed = weight(self.memory.within(log, &change.chunks_gone));
-                    self.used_bytes = (self.used_bytes + weight(&change.chunks)).saturating_sub(freed);
+                    self.used_bytes =
+                        (self.used_bytes + weight(&change.chunks)).saturating_sub(freed);
                     self.memory.apply(change);
                 });
                 IoResult::Done
@@ -109,21 +117,50 @@ mod tests {
     use tabmq_base::types::Offset;
 
     fn append(log: LogId, base: i64, claim: Claim) -> IoOp {
-        let chunks = vec![Chunk { base: Offset(base), bytes: vec![0; 4].into() }];
-        IoOp::Append { log, chunks, rows: Vec::new(), flush: false, claim }
+        let chunks = vec![Chunk {
+            base: Offset(base),
+            bytes: vec![0; 4].into(),
+        }];
+        IoOp::Append {
+            log,
+            chunks,
+            rows: Vec::new(),
+            flush: false,
+            claim,
+        }
     }
 
     #[test]
     fn a_full_memory_refuses_records_but_not_groups_until_a_deletion_makes_room() {
-        let (mut memory, log) = (BoundedMemory { bytes_max: 350, ..BoundedMemory::default() }, first_log());
+        let (mut memory, log) = (
+            BoundedMemory {
+                bytes_max: 350,
+                ..BoundedMemory::default()
+            },
+            first_log(),
+        );
         let results = [0, 1, 2, 3, 4].map(|base| memory.execute(append(log, base, Claim::None)));
         assert_eq!(results[2], IoResult::Done);
-        assert_eq!(results[3..], [IoError::QuotaExceeded, IoError::Poisoned].map(IoResult::Failed));
-        assert_eq!(memory.execute(append(second_log(), 0, Claim::Half)), IoResult::Done);
-        memory.execute(IoOp::Truncate { log, to: Offset(3), keep: None, rows: Vec::new() });
+        assert_eq!(
+            results[3..],
+            [IoError::QuotaExceeded, IoError::Poisoned].map(IoResult::Failed)
+        );
+        assert_eq!(
+            memory.execute(append(second_log(), 0, Claim::Half)),
+            IoResult::Done
+        );
+        memory.execute(IoOp::Truncate {
+            log,
+            to: Offset(3),
+            keep: None,
+            rows: Vec::new(),
+        });
         memory.look_for_room();
         assert!(memory.is_full());
-        memory.execute(IoOp::DeleteBefore { log, before: Offset(2) });
+        memory.execute(IoOp::DeleteBefore {
+            log,
+            before: Offset(2),
+        });
         memory.look_for_room();
         assert_eq!(memory.execute(append(log, 3, Claim::None)), IoResult::Done);
     }

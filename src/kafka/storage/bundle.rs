@@ -46,7 +46,10 @@ pub fn bundle(chunks: &[Chunk]) -> Chunk {
     for chunk in chunks {
         bytes.put_slice(&chunk.bytes);
     }
-    Chunk { base: chunks[0].base, bytes: bytes.into() }
+    Chunk {
+        base: chunks[0].base,
+        bytes: bytes.into(),
+    }
 }
 
 /// Rows for these chunks. Small chunks share one of up to `CHUNK_BYTES_MAX`.
@@ -54,7 +57,10 @@ pub fn bundles(chunks: &[Chunk]) -> Vec<Chunk> {
     let (mut rows, mut first, mut size) = (Vec::new(), 0, 0);
     for (at, chunk) in chunks.iter().enumerate() {
         size += chunk.bytes.len() + BYTES_EACH;
-        if chunks.get(at + 1).is_none_or(|next| size + next.bytes.len() > CHUNK_BYTES_MAX) {
+        if chunks
+            .get(at + 1)
+            .is_none_or(|next| size + next.bytes.len() > CHUNK_BYTES_MAX)
+        {
             rows.push(bundle(&chunks[first..=at]));
             (first, size) = (at + 1, 0);
         }
@@ -75,7 +81,10 @@ pub fn unbundle(rows: &[Chunk]) -> Vec<Chunk> {
         while !list.is_empty() {
             let (base, size) = (Offset(list.get_i64()), list.get_u32() as usize);
             let is_cut = size > rest.len();
-            chunks.push(Chunk { base, bytes: rest.split_to(size.min(rest.len())) });
+            chunks.push(Chunk {
+                base,
+                bytes: rest.split_to(size.min(rest.len())),
+            });
             if is_cut {
                 break;
             }
@@ -95,11 +104,14 @@ fn head_of(row: &[u8]) -> Option<Cow<'_, [u8]>> {
     if (start.get_u32() ^ u32::from_be_bytes(MARK)).count_ones() > 1 {
         return None;
     }
-    with_flips(start.get_u32()).filter(|count| *count > 0).find_map(|count| {
-        let (head, rest) = row.split_at_checked((count as usize).checked_mul(BYTES_EACH)?.checked_add(8)?)?;
-        let head = corrected(head, u32::from_be_bytes(*rest.first_chunk()?))?;
-        (head[..4] == MARK && head[4..8] == count.to_be_bytes()).then_some(head)
-    })
+    with_flips(start.get_u32())
+        .filter(|count| *count > 0)
+        .find_map(|count| {
+            let (head, rest) =
+                row.split_at_checked((count as usize).checked_mul(BYTES_EACH)?.checked_add(8)?)?;
+            let head = corrected(head, u32::from_be_bytes(*rest.first_chunk()?))?;
+            (head[..4] == MARK && head[4..8] == count.to_be_bytes()).then_some(head)
+        })
 }
 
 /// The ends of the range of chunks that a change deletes, where they may fall into a bundle.

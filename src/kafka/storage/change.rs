@@ -28,7 +28,13 @@ pub struct Change {
 impl Change {
     /// A change that puts nothing.
     pub fn deletion(log: LogId, chunks_gone: Range<Offset>, rows_gone: Range<Offset>) -> Change {
-        Change { log, chunks_gone, rows_gone, chunks: Vec::new(), rows: Vec::new() }
+        Change {
+            log,
+            chunks_gone,
+            rows_gone,
+            chunks: Vec::new(),
+            rows: Vec::new(),
+        }
     }
 
     /// Passes on the changes of an operation, in order. A read and a small value have none.
@@ -40,7 +46,14 @@ impl Change {
                 let from = keep.as_ref().map_or(to, |kept| kept.base.min(to));
                 (from..ALL.end, to..ALL.end, Vec::from_iter(keep), rows)
             }
-            IoOp::Rewrite { from, to, chunks, rows, gone, .. } => {
+            IoOp::Rewrite {
+                from,
+                to,
+                chunks,
+                rows,
+                gone,
+                ..
+            } => {
                 for base in gone.into_iter().filter(|base| *base >= Offset::ZERO) {
                     take(Change::deletion(log, NONE, base..base.plus(1)));
                 }
@@ -52,7 +65,13 @@ impl Change {
             IoOp::DeleteLog { .. } => (ALL, ALL, Vec::new(), Vec::new()),
             IoOp::Read { .. } | IoOp::WriteMeta { .. } => return,
         };
-        take(Change { log, chunks_gone, rows_gone, chunks, rows });
+        take(Change {
+            log,
+            chunks_gone,
+            rows_gone,
+            chunks,
+            rows,
+        });
     }
 
     /// True if it deletes a range.

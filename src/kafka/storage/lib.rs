@@ -57,7 +57,9 @@ pub trait SyncStorage {
 impl<S: SyncStorage> Storage for RefCell<S> {
     async fn execute(&self, ops: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
         let mut storage = self.borrow_mut();
-        ops.into_iter().map(|(io, op)| (io, storage.execute(op))).collect()
+        ops.into_iter()
+            .map(|(io, op)| (io, storage.execute(op)))
+            .collect()
     }
 
     async fn inventory(&self) -> Result<Inventory, IoError> {
@@ -76,7 +78,10 @@ pub struct Inventory {
 
 impl From<Recovered> for Inventory {
     fn from(Recovered { meta, logs }: Recovered) -> Self {
-        Self { meta, rows: logs.into_iter().map(|(id, log)| (id, log.rows)).collect() }
+        Self {
+            meta,
+            rows: logs.into_iter().map(|(id, log)| (id, log.rows)).collect(),
+        }
     }
 }
 
@@ -96,10 +101,21 @@ pub async fn open_logs_with(
     let (mut logs, mut starts) = (SortedMap::new(), Vec::new());
     for (log, rows) in rows {
         let segment = last_base(&rows);
-        let opening = LogOpening::from(RecoveredLog { rows, tail: Vec::new() });
+        let opening = LogOpening::from(RecoveredLog {
+            rows,
+            tail: Vec::new(),
+        });
         starts.push(match opening.checkpoint() {
-            Some(at) => Progress { log, at, or_else: Some(segment) },
-            None => Progress { log, at: segment, or_else: None },
+            Some(at) => Progress {
+                log,
+                at,
+                or_else: Some(segment),
+            },
+            None => Progress {
+                log,
+                at: segment,
+                or_else: None,
+            },
         });
         logs.insert(log, opening);
     }
@@ -115,7 +131,11 @@ pub async fn open_logs_with(
     };
     read_ends(storage, starts, scan).await?;
     let again = logs.iter_mut().filter_map(|(log, opening)| {
-        Some(Progress { log: *log, at: opening.begin_rescan(*log, now)?, or_else: None })
+        Some(Progress {
+            log: *log,
+            at: opening.begin_rescan(*log, now)?,
+            or_else: None,
+        })
     });
     read_ends(storage, again.collect(), |id, chunks| {
         if let Some(opening) = logs.get_mut(&id) {
@@ -130,10 +150,28 @@ pub async fn open_logs_with(
 pub async fn recovered(storage: &impl Storage) -> Result<Recovered, IoError> {
     let Inventory { meta, rows } = storage.inventory().await?;
     let mut tails: SortedMap<LogId, Vec<Chunk>> = SortedMap::new();
-    let starts = rows.iter().map(|(log, rows)| Progress { log: *log, at: last_base(rows), or_else: None });
-    read_ends(storage, starts.collect(), |id, chunks| tails.entry(id).or_default().extend(chunks)).await?;
-    let found = |(id, rows)| (id, RecoveredLog { rows, tail: tails.remove(&id).unwrap_or_default() });
-    Ok(Recovered { meta, logs: rows.into_iter().map(found).collect() })
+    let starts = rows.iter().map(|(log, rows)| Progress {
+        log: *log,
+        at: last_base(rows),
+        or_else: None,
+    });
+    read_ends(storage, starts.collect(), |id, chunks| {
+        tails.entry(id).or_default().extend(chunks)
+    })
+    .await?;
+    let found = |(id, rows)| {
+        (
+            id,
+            RecoveredLog {
+                rows,
+                tail: tails.remove(&id).unwrap_or_default(),
+            },
+        )
+    };
+    Ok(Recovered {
+        meta,
+        logs: rows.into_iter().map(found).collect(),
+    })
 }
 
 fn last_base(rows: &[SegmentRow]) -> Offset {
@@ -158,10 +196,16 @@ async fn read_ends(
     while !waiting.is_empty() {
         let reading = waiting.split_off(waiting.len().saturating_sub(OPENING_LOGS));
         let bytes_max = OPENING_BYTES / reading.len();
-        let reads = reading
-            .iter()
-            .zip(0..)
-            .map(|(progress, io)| (IoId(io), IoOp::Read { log: progress.log, from: progress.at, bytes_max }));
+        let reads = reading.iter().zip(0..).map(|(progress, io)| {
+            (
+                IoId(io),
+                IoOp::Read {
+                    log: progress.log,
+                    from: progress.at,
+                    bytes_max,
+                },
+            )
+        });
         let results = storage.execute(reads.collect()).await;
         for (mut progress, (_, result)) in reading.into_iter().zip(results) {
             let mut chunks = match result {

@@ -28,7 +28,11 @@ impl MemoryStorage {
     /// Executes an operation. It never fails.
     pub fn execute(&mut self, op: IoOp) -> IoResult {
         match op {
-            IoOp::Read { log, from, bytes_max } => return IoResult::Read(self.read(log, from, bytes_max)),
+            IoOp::Read {
+                log,
+                from,
+                bytes_max,
+            } => return IoResult::Read(self.read(log, from, bytes_max)),
             IoOp::WriteMeta { key, value, .. } => drop(self.meta.insert(key, value)),
             op => Change::each_of(op, &mut |change| self.apply(change)),
         }
@@ -38,7 +42,10 @@ impl MemoryStorage {
     /// Applies one change. A log that has no chunk and no row left is removed.
     pub fn apply(&mut self, change: Change) {
         let log = self.logs.entry(change.log).or_default();
-        for (stored, gone) in [(&mut log.chunks, change.chunks_gone), (&mut log.rows, change.rows_gone)] {
+        for (stored, gone) in [
+            (&mut log.chunks, change.chunks_gone),
+            (&mut log.rows, change.rows_gone),
+        ] {
             if !gone.is_empty() {
                 stored.drain(count_below(stored, gone.start)..count_below(stored, gone.end));
             }
@@ -56,8 +63,16 @@ impl MemoryStorage {
 
     /// A change that puts all chunks and rows of a log.
     pub(crate) fn contents(&self, log: LogId) -> Change {
-        let rows = self.logs.get(&log).map(|log| log.rows.iter().map(to_row).collect()).unwrap_or_default();
-        Change { chunks: self.chunks(log), rows, ..Change::deletion(log, NONE, NONE) }
+        let rows = self
+            .logs
+            .get(&log)
+            .map(|log| log.rows.iter().map(to_row).collect())
+            .unwrap_or_default();
+        Change {
+            chunks: self.chunks(log),
+            rows,
+            ..Change::deletion(log, NONE, NONE)
+        }
     }
 
     /// The last chunk with a base below `end`.
@@ -68,12 +83,19 @@ impl MemoryStorage {
 
     /// The chunks with a base in a range.
     pub(crate) fn within(&self, log: LogId, bases: &Range<Offset>) -> &[Chunk] {
-        let Some(StoredLog { chunks, .. }) = self.logs.get(&log) else { return &[] };
-        chunks.get(count_below(chunks, bases.start)..count_below(chunks, bases.end)).unwrap_or_default()
+        let Some(StoredLog { chunks, .. }) = self.logs.get(&log) else {
+            return &[];
+        };
+        chunks
+            .get(count_below(chunks, bases.start)..count_below(chunks, bases.end))
+            .unwrap_or_default()
     }
 
     pub(crate) fn has_row(&self, log: LogId, base: Offset) -> bool {
-        let row = self.logs.get(&log).and_then(|log| log.rows.get(count_below(&log.rows, base)));
+        let row = self
+            .logs
+            .get(&log)
+            .and_then(|log| log.rows.get(count_below(&log.rows, base)));
         row.is_some_and(|row| row.base == base)
     }
 
@@ -92,7 +114,9 @@ impl MemoryStorage {
 
     /// The chunks that an `IoOp::Read` returns.
     pub fn read(&self, log: LogId, from: Offset, bytes_max: usize) -> Vec<Chunk> {
-        let Some(log) = self.logs.get(&log) else { return Vec::new() };
+        let Some(log) = self.logs.get(&log) else {
+            return Vec::new();
+        };
         let first = count_below(&log.chunks, Offset(from.0.saturating_add(1))).saturating_sub(1);
         let mut found = Vec::new();
         let mut size = 0;
@@ -117,19 +141,28 @@ impl MemoryStorage {
             };
             logs.insert(*id, found);
         }
-        Recovered { meta: self.meta.clone(), logs }
+        Recovered {
+            meta: self.meta.clone(),
+            logs,
+        }
     }
 
     /// Size of all chunks, rows and small values in bytes.
     pub fn size_bytes(&self) -> usize {
-        let of_logs =
-            self.logs.values().flat_map(|log| log.chunks.iter().chain(&log.rows)).map(|one| &one.bytes);
+        let of_logs = self
+            .logs
+            .values()
+            .flat_map(|log| log.chunks.iter().chain(&log.rows))
+            .map(|one| &one.bytes);
         of_logs.chain(self.meta.values()).map(Bytes::len).sum()
     }
 
     /// All chunks of a log, in order.
     pub fn chunks(&self, log: LogId) -> Vec<Chunk> {
-        self.logs.get(&log).map(|log| log.chunks.clone()).unwrap_or_default()
+        self.logs
+            .get(&log)
+            .map(|log| log.chunks.clone())
+            .unwrap_or_default()
     }
 
     /// The last chunk of a log.
@@ -144,7 +177,11 @@ impl MemoryStorage {
 
     /// The last row of a log.
     pub fn last_row(&self, log: LogId) -> Option<Bytes> {
-        self.logs.get(&log)?.rows.last().map(|row| row.bytes.clone())
+        self.logs
+            .get(&log)?
+            .rows
+            .last()
+            .map(|row| row.bytes.clone())
     }
 
     /// The small value with this key.
@@ -163,7 +200,10 @@ impl SyncStorage for MemoryStorage {
         for (id, log) in &self.logs {
             rows.insert(*id, log.rows.iter().map(to_row).collect());
         }
-        Inventory { meta: self.meta.clone(), rows }
+        Inventory {
+            meta: self.meta.clone(),
+            rows,
+        }
     }
 }
 
@@ -184,5 +224,8 @@ fn put(stored: &mut Vec<Chunk>, chunk: Chunk) {
 }
 
 fn to_row(Chunk { base, bytes }: &Chunk) -> SegmentRow {
-    SegmentRow { base: *base, bytes: bytes.clone() }
+    SegmentRow {
+        base: *base,
+        bytes: bytes.clone(),
+    }
 }

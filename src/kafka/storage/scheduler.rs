@@ -30,10 +30,16 @@ impl Scheduler {
 
     /// True if `take_writes` has writes.
     pub fn may_write(&self) -> bool {
-        let Some(at) = self.waiting.iter().position(|(_, op)| !is_read(op)) else { return false };
-        let Some(log) = self.waiting[at].1.log() else { return self.written.is_none() };
+        let Some(at) = self.waiting.iter().position(|(_, op)| !is_read(op)) else {
+            return false;
+        };
+        let Some(log) = self.waiting[at].1.log() else {
+            return self.written.is_none();
+        };
         let is_read = self.read.values().any(|logs| logs.contains(&log))
-            || self.waiting[..at].iter().any(|(_, op)| op.log() == Some(log));
+            || self.waiting[..at]
+                .iter()
+                .any(|(_, op)| op.log() == Some(log));
         self.written.is_none() && !is_read
     }
 
@@ -44,7 +50,11 @@ impl Scheduler {
 
     /// The writes that may begin, if the previous ones have ended. Call `writes_ended` after they have completed.
     pub fn take_writes(&mut self) -> Run {
-        let run = if self.written.is_none() { self.take(false) } else { Vec::new() };
+        let run = if self.written.is_none() {
+            self.take(false)
+        } else {
+            Vec::new()
+        };
         if !run.is_empty() {
             self.written = Some(logs_of(&run));
         }
@@ -58,8 +68,13 @@ impl Scheduler {
 
     /// Reads that may begin. Call `reads_ended` with the id of the first after they have completed.
     pub fn take_reads(&mut self) -> Run {
-        let may_begin = self.read.len() < READ_RUNS_MAX && self.waiting.iter().any(|(_, op)| is_read(op));
-        let run = if may_begin { self.take(true) } else { Vec::new() };
+        let may_begin =
+            self.read.len() < READ_RUNS_MAX && self.waiting.iter().any(|(_, op)| is_read(op));
+        let run = if may_begin {
+            self.take(true)
+        } else {
+            Vec::new()
+        };
         if let Some((first, _)) = run.first() {
             self.read.insert(*first, logs_of(&run));
         }
@@ -81,7 +96,10 @@ impl Scheduler {
         }
         let (mut run, mut is_held_up) = (Vec::new(), false);
         for (io, op) in std::mem::take(&mut self.waiting) {
-            if is_read(&op) == reads && !is_held_up && op.log().is_none_or(|log| !busy.contains(&log)) {
+            if is_read(&op) == reads
+                && !is_held_up
+                && op.log().is_none_or(|log| !busy.contains(&log))
+            {
                 run.push((io, op));
             } else {
                 is_held_up |= !reads && !is_read(&op);
@@ -108,8 +126,19 @@ mod tests {
     use tabmq_base::types::{Offset, PartitionIndex};
 
     fn op(partition: u64, reads: bool) -> IoOp {
-        let log = LogId { partition: PartitionIndex(partition as i32), ..LogId::METADATA };
-        if reads { IoOp::Read { log, from: Offset::ZERO, bytes_max: 1 } } else { IoOp::DeleteLog { log } }
+        let log = LogId {
+            partition: PartitionIndex(partition as i32),
+            ..LogId::METADATA
+        };
+        if reads {
+            IoOp::Read {
+                log,
+                from: Offset::ZERO,
+                bytes_max: 1,
+            }
+        } else {
+            IoOp::DeleteLog { log }
+        }
     }
 
     #[test]
@@ -148,7 +177,10 @@ mod tests {
             }
             assert_eq!(completed.len(), 100, "seed {seed}");
             assert!(
-                completed.iter().filter(|(_, op)| !is_read(op)).is_sorted_by_key(|(io, _)| io),
+                completed
+                    .iter()
+                    .filter(|(_, op)| !is_read(op))
+                    .is_sorted_by_key(|(io, _)| io),
                 "seed {seed}"
             );
             let mut last = SortedMap::new();

@@ -77,22 +77,45 @@ mod tests {
     use tabmq_log::io::Chunk;
 
     fn append(claim: Claim) -> IoOp {
-        let chunks = vec![Chunk { base: Offset(0), bytes: vec![1].into() }];
-        IoOp::Append { log: LogId::METADATA, chunks, rows: Vec::new(), flush: false, claim }
+        let chunks = vec![Chunk {
+            base: Offset(0),
+            bytes: vec![1].into(),
+        }];
+        IoOp::Append {
+            log: LogId::METADATA,
+            chunks,
+            rows: Vec::new(),
+            flush: false,
+            claim,
+        }
     }
 
     #[test]
     fn records_give_way_first_then_groups_and_what_frees_space_is_always_tried() {
         let mut space = Space::default();
-        let deletion = IoOp::DeleteLog { log: LogId::METADATA };
+        let deletion = IoOp::DeleteLog {
+            log: LogId::METADATA,
+        };
         let taken = |space: Space| {
             assert!(space.takes(&deletion));
             [Claim::None, Claim::Half, Claim::Whole].map(|claim| space.takes(&append(claim)))
         };
         assert_eq!(taken(space), [true, true, true]);
-        assert_eq!((space.refused(), taken(space)), (Remedy::LeaveOut, [false, true, true]));
-        assert_eq!((space.refused(), taken(space)), (Remedy::Release(0), [false, true, true]));
-        assert_eq!((space.refused(), taken(space)), (Remedy::Release(1), [false, false, true]));
-        assert_eq!((space.refused(), taken(space)), (Remedy::Nothing, [false, false, true]));
+        assert_eq!(
+            (space.refused(), taken(space)),
+            (Remedy::LeaveOut, [false, true, true])
+        );
+        assert_eq!(
+            (space.refused(), taken(space)),
+            (Remedy::Release(0), [false, true, true])
+        );
+        assert_eq!(
+            (space.refused(), taken(space)),
+            (Remedy::Release(1), [false, false, true])
+        );
+        assert_eq!(
+            (space.refused(), taken(space)),
+            (Remedy::Nothing, [false, false, true])
+        );
     }
 }

@@ -39,7 +39,10 @@ pub struct Context<'a> {
 #[derive(Debug, Clone)]
 enum State {
     Open,
-    Draining { exception: Option<Exception>, owes_close_ok: bool },
+    Draining {
+        exception: Option<Exception>,
+        owes_close_ok: bool,
+    },
     Failed,
     Closed,
 }
@@ -79,7 +82,9 @@ impl Channel {
     /// Opens the session, and answers channel.open.
     pub fn open(session: SessionId, context: &mut Context) -> Self {
         context.queues.open_session(session);
-        context.outbox.method(session.number as u16, &Method::ChannelOpenOk);
+        context
+            .outbox
+            .method(session.number as u16, &Method::ChannelOpenOk);
         Self {
             session,
             state: State::Open,
@@ -130,7 +135,9 @@ impl Channel {
     /// True if this frame must wait for an output of the queues, because its answer could overtake an earlier one or fill the memory.
     /// Only a client that does not wait for its replies sends such a frame.
     pub fn is_busy_for(&self, frame: &Frame) -> bool {
-        let Some(id) = frame.method_id().filter(|_| self.is_open()) else { return false };
+        let Some(id) = frame.method_id().filter(|_| self.is_open()) else {
+            return false;
+        };
         self.is_finding_topic
             || id != CLOSE && self.publisher.is_committing()
             || id == PUBLISH && self.is_selecting_confirms
@@ -173,7 +180,11 @@ impl Channel {
     }
 
     /// Closes the channel for a soft exception, and returns any other.
-    pub fn catch(&mut self, result: Result<(), Exception>, context: &mut Context) -> Result<(), Exception> {
+    pub fn catch(
+        &mut self,
+        result: Result<(), Exception>,
+        context: &mut Context,
+    ) -> Result<(), Exception> {
         match result {
             Err(exception) if exception.is_soft() => self.drain(Some(exception), context),
             result => result?,
@@ -184,8 +195,13 @@ impl Channel {
     /// Takes an `Output::Failed`. The topic of a stream may have been refused, so a waiting declare-ok and all later replies
     /// give way to the exception.
     pub fn failed(&mut self, exception: Exception, context: &mut Context) -> Result<(), Exception> {
-        let is_declare = |reply: &Reply| matches!(reply, Reply::Send(Some(Method::QueueDeclareOk { .. })));
-        for reply in self.replies.iter_mut().skip_while(|reply| !is_declare(reply)) {
+        let is_declare =
+            |reply: &Reply| matches!(reply, Reply::Send(Some(Method::QueueDeclareOk { .. })));
+        for reply in self
+            .replies
+            .iter_mut()
+            .skip_while(|reply| !is_declare(reply))
+        {
             match reply {
                 Reply::Send(method) | Reply::Cancelled(_, method) => *method = None,
                 Reply::Handle(_) => *reply = Reply::Send(None),
@@ -201,17 +217,28 @@ impl Channel {
             return outbox.get_ok(self.number(), self.unacked.add(delivery.id), delivery);
         };
         // A draining channel takes no ack, and the end of its session requeues the message.
-        if let Some(tag) = self.consumers.tag(consumer).filter(|_| self.is_open() || delivery.id.is_none()) {
+        if let Some(tag) = self
+            .consumers
+            .tag(consumer)
+            .filter(|_| self.is_open() || delivery.id.is_none())
+        {
             outbox.deliver(self.number(), tag, self.unacked.add(delivery.id), delivery);
         }
     }
 
     /// Takes an `Output::Cancelled`. `notify`: the client understands basic.cancel.
     pub fn cancelled(&mut self, consumer: ConsumerId, notify: bool, context: &mut Context) {
-        let Some(consumer_tag) = self.consumers.remove(consumer).filter(|_| notify && self.is_open()) else {
+        let Some(consumer_tag) = self
+            .consumers
+            .remove(consumer)
+            .filter(|_| notify && self.is_open())
+        else {
             return;
         };
-        let cancel = Method::BasicCancel { consumer_tag, nowait: true };
+        let cancel = Method::BasicCancel {
+            consumer_tag,
+            nowait: true,
+        };
         // If this channel has deleted the queue, delete-ok comes first. py-amqp fails on the other order.
         if self.replies.is_empty() {
             context.outbox.method(self.number(), &cancel);
@@ -224,7 +251,14 @@ impl Channel {
     pub fn confirm(&mut self, ticket: u64, accepted: bool, context: &mut Context) {
         match self.publisher.confirm(ticket, accepted, context.outbox) {
             // A commit that has failed half way is answered by its exception.
-            Some(_) if matches!(self.state, State::Draining { exception: Some(_), .. }) => {}
+            Some(_)
+                if matches!(
+                    self.state,
+                    State::Draining {
+                        exception: Some(_),
+                        ..
+                    }
+                ) => {}
             Some(Ok(())) => self.reply_after_commit(Some(Method::TxCommitOk), context),
             Some(Err(exception)) => self.drain(Some(exception.in_method(COMMIT)), context),
             None => {}
@@ -235,29 +269,53 @@ impl Channel {
     /// Begins to close, with an exception to report or without.
     pub fn drain(&mut self, exception: Option<Exception>, context: &mut Context) {
         match &mut self.state {
-            State::Open => self.state = State::Draining { exception, owes_close_ok: false },
-            State::Draining { exception: first @ None, .. } => return *first = exception,
+            State::Open => {
+                self.state = State::Draining {
+                    exception,
+                    owes_close_ok: false,
+                }
+            }
+            State::Draining {
+                exception: first @ None,
+                ..
+            } => return *first = exception,
             _ => return,
         }
         self.assembly = None;
         self.publisher.transaction().map(std::mem::take);
         // These would lose what they get now. The others stay until the session ends: were they cancelled before their messages are
         // requeued, the next single active consumer would get later messages first.
-        self.consumers.without_acks().for_each(|consumer| context.queues.cancel(consumer));
+        self.consumers
+            .without_acks()
+            .for_each(|consumer| context.queues.cancel(consumer));
         self.reply_after_commit(None, context);
     }
 
     /// Ends a draining channel. Replies and confirms that still wait are not sent.
     pub fn end(&mut self, context: &mut Context) {
-        let State::Draining { exception, owes_close_ok } = &self.state else { return };
+        let State::Draining {
+            exception,
+            owes_close_ok,
+        } = &self.state
+        else {
+            return;
+        };
         context.queues.close_session(self.session);
         if let Some(exception) = exception {
-            context.outbox.method(self.number(), &exception.channel_close());
+            context
+                .outbox
+                .method(self.number(), &exception.channel_close());
         }
         if *owes_close_ok {
-            context.outbox.method(self.number(), &Method::ChannelCloseOk);
+            context
+                .outbox
+                .method(self.number(), &Method::ChannelCloseOk);
         }
-        self.state = if exception.is_some() { State::Failed } else { State::Closed };
+        self.state = if exception.is_some() {
+            State::Failed
+        } else {
+            State::Closed
+        };
         self.replies = VecDeque::new();
         self.unacked = Unacked::default();
     }
@@ -275,7 +333,9 @@ impl Channel {
     fn receive_while_closing(&mut self, frame: &Frame, context: &mut Context) {
         match (frame.method_id(), &mut self.state) {
             (Some(CLOSE), State::Draining { owes_close_ok, .. }) => *owes_close_ok = true,
-            (Some(CLOSE), _) => context.outbox.method(self.number(), &Method::ChannelCloseOk),
+            (Some(CLOSE), _) => context
+                .outbox
+                .method(self.number(), &Method::ChannelCloseOk),
             (Some(CLOSE_OK), State::Failed) => self.state = State::Closed,
             _ => {}
         }
@@ -283,7 +343,9 @@ impl Channel {
 
     fn receive_while_open(&mut self, frame: Frame, context: &mut Context) -> Result<(), Exception> {
         if self.assembly.is_some() {
-            return self.receive_content(frame, context).map_err(|exception| exception.in_method(PUBLISH));
+            return self
+                .receive_content(frame, context)
+                .map_err(|exception| exception.in_method(PUBLISH));
         }
         let method = decode(&frame)?;
         if self.topology.finds_topic(&method, context.queues) {
@@ -296,15 +358,21 @@ impl Channel {
 
     fn handle_named(&mut self, method: Method, context: &mut Context) -> Result<(), Exception> {
         let id = method.id();
-        self.handle(method, context).map_err(|exception| exception.in_method(id))
+        self.handle(method, context)
+            .map_err(|exception| exception.in_method(id))
     }
 
     fn receive_content(&mut self, frame: Frame, context: &mut Context) -> Result<(), Exception> {
         let body_bytes_max = context.queues.message_bytes_max() as u64;
-        let is_whole =
-            self.assembly.as_mut().map_or(Ok(false), |assembly| assembly.add(frame, body_bytes_max))?;
+        let is_whole = self
+            .assembly
+            .as_mut()
+            .map_or(Ok(false), |assembly| assembly.add(frame, body_bytes_max))?;
         match self.assembly.take_if(|_| is_whole) {
-            Some(assembly) => self.publisher.publish(assembly.finish(), context.queues, context.outbox),
+            Some(assembly) => {
+                self.publisher
+                    .publish(assembly.finish(), context.queues, context.outbox)
+            }
             None => Ok(()),
         }
     }
@@ -312,40 +380,72 @@ impl Channel {
     fn handle(&mut self, method: Method, context: &mut Context) -> Result<(), Exception> {
         let not_implemented = |text: &str| Err(Code::NOT_IMPLEMENTED.because(text));
         match method {
-            Method::BasicPublish { immediate: true, .. } => return not_implemented("immediate=true"),
-            Method::BasicPublish { exchange, routing_key, mandatory, .. } => {
+            Method::BasicPublish {
+                immediate: true, ..
+            } => return not_implemented("immediate=true"),
+            Method::BasicPublish {
+                exchange,
+                routing_key,
+                mandatory,
+                ..
+            } => {
                 if exchange != self.last_exchange.as_bytes() {
                     self.last_exchange = String::from_utf8_lossy(&exchange).into();
                 }
-                self.assembly = Some(Assembly::new(self.last_exchange.clone(), &routing_key, mandatory));
+                self.assembly = Some(Assembly::new(
+                    self.last_exchange.clone(),
+                    &routing_key,
+                    mandatory,
+                ));
             }
-            Method::BasicAck { delivery_tag, multiple } => {
+            Method::BasicAck {
+                delivery_tag,
+                multiple,
+            } => {
                 self.settle(delivery_tag, multiple, Outcome::Ack, context)?;
             }
-            Method::BasicNack { delivery_tag, multiple, requeue } => {
+            Method::BasicNack {
+                delivery_tag,
+                multiple,
+                requeue,
+            } => {
                 self.settle(delivery_tag, multiple, refusal(requeue), context)?;
             }
-            Method::BasicReject { delivery_tag, requeue } => {
+            Method::BasicReject {
+                delivery_tag,
+                requeue,
+            } => {
                 self.settle(delivery_tag, false, refusal(requeue), context)?;
             }
-            Method::BasicRecover { requeue: false } | Method::BasicRecoverAsync { requeue: false } => {
+            Method::BasicRecover { requeue: false }
+            | Method::BasicRecoverAsync { requeue: false } => {
                 return not_implemented("requeue=false");
             }
             Method::BasicRecover { .. } => {
                 self.reply(Some(Method::BasicRecoverOk), context);
                 self.settle_now(0, true, Outcome::Requeue, context)?;
             }
-            Method::BasicRecoverAsync { .. } => self.settle_now(0, true, Outcome::Requeue, context)?,
+            Method::BasicRecoverAsync { .. } => {
+                self.settle_now(0, true, Outcome::Requeue, context)?
+            }
             Method::BasicGet { queue, no_ack } => {
-                self.is_getting = context.queues.get(self.session, self.topology.queue(&queue)?, no_ack)?;
+                self.is_getting =
+                    context
+                        .queues
+                        .get(self.session, self.topology.queue(&queue)?, no_ack)?;
                 self.reply((!self.is_getting).then_some(Method::BasicGetEmpty), context);
             }
-            Method::BasicQos { prefetch_size: size @ 1.., .. } => {
+            Method::BasicQos {
+                prefetch_size: size @ 1..,
+                ..
+            } => {
                 return not_implemented(&format!("prefetch_size!=0 ({size})"));
             }
-            Method::BasicQos { prefetch_count, global, .. } => {
-                self.set_prefetch(prefetch_count, global, context)?
-            }
+            Method::BasicQos {
+                prefetch_count,
+                global,
+                ..
+            } => self.set_prefetch(prefetch_count, global, context)?,
             Method::BasicConsume {
                 queue,
                 consumer_tag: tag,
@@ -357,21 +457,36 @@ impl Channel {
                 ..
             } => {
                 if no_local {
-                    context.queues.ignore_setting(Place::Consumer, "no-local", &"a consumer");
+                    context
+                        .queues
+                        .ignore_setting(Place::Consumer, "no-local", &"a consumer");
                 }
-                let spec = ConsumerSpec { tag, no_ack, exclusive, prefetch: self.prefetch.into(), arguments };
+                let spec = ConsumerSpec {
+                    tag,
+                    no_ack,
+                    exclusive,
+                    prefetch: self.prefetch.into(),
+                    arguments,
+                };
                 self.consume(&queue, spec, nowait, context)?;
             }
-            Method::BasicCancel { consumer_tag, nowait } => self.cancel(consumer_tag, nowait, context)?,
+            Method::BasicCancel {
+                consumer_tag,
+                nowait,
+            } => self.cancel(consumer_tag, nowait, context)?,
             Method::ConfirmSelect { nowait } => {
                 self.publisher.select_confirms()?;
-                context.queues.set_session_mode(self.session, |mode| mode.confirms = true);
+                context
+                    .queues
+                    .set_session_mode(self.session, |mode| mode.confirms = true);
                 self.is_selecting_confirms |= !nowait;
                 self.reply((!nowait).then_some(Method::ConfirmSelectOk), context);
             }
             Method::TxSelect => {
                 self.publisher.select_transactions()?;
-                context.queues.set_session_mode(self.session, |mode| mode.is_transactional = true);
+                context
+                    .queues
+                    .set_session_mode(self.session, |mode| mode.is_transactional = true);
                 self.reply(Some(Method::TxSelectOk), context);
             }
             Method::TxCommit => {
@@ -386,14 +501,23 @@ impl Channel {
                 }
                 self.reply(Some(Method::TxRollbackOk), context);
             }
-            Method::ChannelOpen => return Err(Code::CHANNEL_ERROR.because("second 'channel.open' seen")),
+            Method::ChannelOpen => {
+                return Err(Code::CHANNEL_ERROR.because("second 'channel.open' seen"));
+            }
             Method::ChannelFlow { active: false } => return not_implemented("active=false"),
-            Method::ChannelFlow { active } => self.reply(Some(Method::ChannelFlowOk { active }), context),
+            Method::ChannelFlow { active } => {
+                self.reply(Some(Method::ChannelFlowOk { active }), context)
+            }
             Method::ChannelClose { .. } => {
                 self.drain(None, context);
-                self.state = State::Draining { exception: None, owes_close_ok: true };
+                self.state = State::Draining {
+                    exception: None,
+                    owes_close_ok: true,
+                };
             }
-            Method::AccessRequest { .. } => self.reply(Some(Method::AccessRequestOk { ticket: 1 }), context),
+            Method::AccessRequest { .. } => {
+                self.reply(Some(Method::AccessRequestOk { ticket: 1 }), context)
+            }
             method => {
                 let reply = self.topology.handle(method, context.queues)?;
                 self.reply(reply, context);
@@ -411,7 +535,9 @@ impl Channel {
     ) -> Result<(), Exception> {
         match self.publisher.transaction() {
             Some(held) => {
-                self.unacked.remove(tag, multiple, |tag, id| held.acks.push(HeldAck { tag, id, outcome }))?;
+                self.unacked.remove(tag, multiple, |tag, id| {
+                    held.acks.push(HeldAck { tag, id, outcome })
+                })?;
                 held.check_size()
             }
             None => self.settle_now(tag, multiple, outcome, context),
@@ -426,17 +552,27 @@ impl Channel {
         context: &mut Context,
     ) -> Result<(), Exception> {
         self.settled.clear();
-        self.unacked.remove(tag, multiple, |_, id| self.settled.push(id))?;
+        self.unacked
+            .remove(tag, multiple, |_, id| self.settled.push(id))?;
         context.queues.settle(self.session, &self.settled, outcome);
         Ok(())
     }
 
     /// As in RabbitMQ, a prefetch for each consumer ends the one for the channel.
-    fn set_prefetch(&mut self, count: u16, global: bool, context: &mut Context) -> Result<(), Exception> {
-        context.queues.set_session_prefetch(self.session, if global { count.into() } else { 0 })?;
+    fn set_prefetch(
+        &mut self,
+        count: u16,
+        global: bool,
+        context: &mut Context,
+    ) -> Result<(), Exception> {
+        context
+            .queues
+            .set_session_prefetch(self.session, if global { count.into() } else { 0 })?;
         if !global {
             self.prefetch = count;
-            context.queues.set_session_mode(self.session, |mode| mode.prefetch = count);
+            context
+                .queues
+                .set_session_mode(self.session, |mode| mode.prefetch = count);
         } else if count > 0 {
             tabmq_queues::warn_of_global_prefetch(context.queues);
         }
@@ -461,12 +597,20 @@ impl Channel {
         let (consumer_tag, no_ack) = (spec.tag.clone(), spec.no_ack);
         let consumer = context.queues.consume(self.session, queue, spec)?;
         self.consumers.add(consumer, consumer_tag.clone(), no_ack);
-        self.reply((!nowait).then_some(Method::BasicConsumeOk { consumer_tag }), context);
+        self.reply(
+            (!nowait).then_some(Method::BasicConsumeOk { consumer_tag }),
+            context,
+        );
         context.queues.start(consumer);
         Ok(())
     }
 
-    fn cancel(&mut self, consumer_tag: Bytes, nowait: bool, context: &mut Context) -> Result<(), Exception> {
+    fn cancel(
+        &mut self,
+        consumer_tag: Bytes,
+        nowait: bool,
+        context: &mut Context,
+    ) -> Result<(), Exception> {
         utf8(&consumer_tag)?;
         let consumer = self.consumers.cancel(&consumer_tag);
         let method = (!nowait).then_some(Method::BasicCancelOk { consumer_tag });
@@ -506,12 +650,17 @@ pub fn decode(frame: &Frame) -> Result<Method, Exception> {
         Some(PUBLISH | (60, 80 | 90 | 120)) => frame.payload.clone(),
         _ if frame.kind == Kind::Method => Bytes::copy_from_slice(&frame.payload),
         _ => {
-            return Err(Code::UNEXPECTED_FRAME.because("expected method frame, got non method frame instead"));
+            return Err(Code::UNEXPECTED_FRAME
+                .because("expected method frame, got non method frame instead"));
         }
     };
     Method::decode(payload).map_err(|error| Exception::undecodable(error, frame))
 }
 
 fn refusal(requeue: bool) -> Outcome {
-    if requeue { Outcome::Requeue } else { Outcome::Reject }
+    if requeue {
+        Outcome::Requeue
+    } else {
+        Outcome::Reject
+    }
 }

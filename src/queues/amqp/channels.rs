@@ -50,18 +50,31 @@ impl Channels {
     }
 
     pub fn postpone(&mut self, by: Duration) {
-        self.drains.values_mut().for_each(|deadline| *deadline = *deadline + by);
+        self.drains
+            .values_mut()
+            .for_each(|deadline| *deadline = *deadline + by);
     }
 
     /// Takes a method, header or body frame. An exception closes the connection.
-    pub fn receive(&mut self, now: Instant, frame: Frame, context: &mut Context) -> Result<(), Exception> {
+    pub fn receive(
+        &mut self,
+        now: Instant,
+        frame: Frame,
+        context: &mut Context,
+    ) -> Result<(), Exception> {
         if !self.by_number.contains_key(&frame.channel) {
             return self.open(&frame, context);
         }
-        self.update(now, frame.channel, |channel| channel.receive(frame, context)).transpose()?;
+        self.update(now, frame.channel, |channel| {
+            channel.receive(frame, context)
+        })
+        .transpose()?;
 
-        let held_bytes_max =
-            HELD_BYTES_MAX + context.queues.message_bytes_max().saturating_sub(BODY_BYTES_MAX as usize);
+        let held_bytes_max = HELD_BYTES_MAX
+            + context
+                .queues
+                .message_bytes_max()
+                .saturating_sub(BODY_BYTES_MAX as usize);
         if self.held_bytes > held_bytes_max {
             return Err(Code::RESOURCE_ERROR.because(format!(
                 "open transactions and incomplete messages hold more than {held_bytes_max} bytes; commit more often"
@@ -104,8 +117,12 @@ impl Channels {
 
     /// Ends the channels that have drained for too long.
     pub fn tick(&mut self, now: Instant, context: &mut Context) {
-        let due: Vec<_> =
-            self.drains.iter().filter(|(_, at)| **at <= now).map(|(number, _)| *number).collect();
+        let due: Vec<_> = self
+            .drains
+            .iter()
+            .filter(|(_, at)| **at <= now)
+            .map(|(number, _)| *number)
+            .collect();
         for number in due {
             self.update(now, number, |channel| channel.end(context));
         }
@@ -120,10 +137,16 @@ impl Channels {
         }
         let id = channel::decode(frame)?.id();
         if id != channel::OPEN {
-            return Err(Code::CHANNEL_ERROR.because("expected 'channel.open'").in_method(id));
+            return Err(Code::CHANNEL_ERROR
+                .because("expected 'channel.open'")
+                .in_method(id));
         }
-        let session = SessionId { connection: self.connection, number: frame.channel.into() };
-        self.by_number.insert(frame.channel, Box::new(Channel::open(session, context)));
+        let session = SessionId {
+            connection: self.connection,
+            number: frame.channel.into(),
+        };
+        self.by_number
+            .insert(frame.channel, Box::new(Channel::open(session, context)));
         Ok(())
     }
 }

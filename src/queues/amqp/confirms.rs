@@ -46,13 +46,22 @@ impl Confirms {
             return;
         }
         if !accepted {
-            outbox
-                .method(channel, &Method::BasicNack { delivery_tag: ticket, multiple: false, requeue: true });
+            outbox.method(
+                channel,
+                &Method::BasicNack {
+                    delivery_tag: ticket,
+                    multiple: false,
+                    requeue: true,
+                },
+            );
             self.end_ack();
         } else if !is_oldest {
             outbox.ack(channel, ticket);
             self.end_ack();
-        } else if !self.open_ack.is_some_and(|position| outbox.extend_ack(position, ticket)) {
+        } else if !self
+            .open_ack
+            .is_some_and(|position| outbox.extend_ack(position, ticket))
+        {
             self.open_ack = Some(outbox.ack(channel, ticket));
         }
     }

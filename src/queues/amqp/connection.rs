@@ -86,7 +86,12 @@ impl Connection {
         Self {
             id,
             state: State::Header,
-            client: Client { name, protocol: Some("AMQP 0-9-1"), is_checked: true, ..Client::default() },
+            client: Client {
+                name,
+                protocol: Some("AMQP 0-9-1"),
+                is_checked: true,
+                ..Client::default()
+            },
             port_users: None,
             is_in_process: false,
             understands_blocked: false,
@@ -126,7 +131,8 @@ impl Connection {
         self.splitter.push(bytes);
         self.read(queues);
         if self.splitter.len() > UNREAD_BYTES_MAX {
-            let text = format!("more than {UNREAD_BYTES_MAX} bytes wait to be read; keep to the window");
+            let text =
+                format!("more than {UNREAD_BYTES_MAX} bytes wait to be read; keep to the window");
             self.fail(Code::RESOURCE_ERROR.because(text), queues);
             self.read(queues);
         }
@@ -146,11 +152,16 @@ impl Connection {
             | Output::Cancelled(session, _)
             | Output::Failed(session, _) => session,
         };
-        let context = &mut Context { queues, outbox: &mut self.outbox };
+        let context = &mut Context {
+            queues,
+            outbox: &mut self.outbox,
+        };
         let result = self.channels.update(now, session.number as u16, |channel| {
             match output {
                 Output::Delivery(_, delivery) => channel.deliver(&delivery, context.outbox),
-                Output::Confirm { ticket, accepted, .. } => channel.confirm(ticket, accepted, context),
+                Output::Confirm {
+                    ticket, accepted, ..
+                } => channel.confirm(ticket, accepted, context),
                 Output::Barrier(_) => channel.barrier(context)?,
                 Output::Cancelled(_, id) => channel.cancelled(id, self.understands_cancel, context),
                 Output::Failed(_, error) => channel.failed(error.into(), context)?,
@@ -180,7 +191,10 @@ impl Connection {
         self.flow.now = now;
         self.blocking.reason = reason;
         self.blocking.notify = notify && reason.is_some();
-        if !self.blocking.notify && std::mem::take(&mut self.blocking.is_announced) && self.is_running() {
+        if !self.blocking.notify
+            && std::mem::take(&mut self.blocking.is_announced)
+            && self.is_running()
+        {
             self.outbox.method(0, &Method::ConnectionUnblocked);
         }
         self.resume(queues);
@@ -189,26 +203,41 @@ impl Connection {
     /// Sends heartbeats, ends what has timed out, and reads on after `take_bytes` has made room.
     pub fn tick(&mut self, now: Instant, queues: &mut Queues) {
         self.flow.now = now;
-        let is_reading = !self.flow.excuses_silence() && !matches!(self.state, State::Draining { .. });
+        let is_reading =
+            !self.flow.excuses_silence() && !matches!(self.state, State::Draining { .. });
         let (received, written) = (self.received_bytes, self.outbox.written());
         let must_hear = is_reading && !self.is_in_process;
-        let due =
-            self.heartbeat.as_mut().map(|heartbeat| heartbeat.sample(now, received, written, must_hear));
+        let due = self
+            .heartbeat
+            .as_mut()
+            .map(|heartbeat| heartbeat.sample(now, received, written, must_hear));
         if due == Some(Due::Timeout) || self.timeout.is_some_and(|timeout| timeout <= now) {
             return self.drop_socket();
         }
         if due == Some(Due::Beat) {
             self.outbox.heartbeat();
         }
-        self.channels.tick(now, &mut Context { queues, outbox: &mut self.outbox });
+        self.channels.tick(
+            now,
+            &mut Context {
+                queues,
+                outbox: &mut self.outbox,
+            },
+        );
         self.resume(queues);
     }
 
     /// When `tick` is due. Each call may change it, `take_bytes` too.
     pub fn deadline(&self) -> Option<Instant> {
-        let sample = self.heartbeat.as_ref().map(|heartbeat| heartbeat.next_sample);
+        let sample = self
+            .heartbeat
+            .as_ref()
+            .map(|heartbeat| heartbeat.next_sample);
         let resumption = self.flow.deadline(self.has_unread_replies());
-        earliest(earliest(self.timeout, sample), earliest(self.channels.deadline(), resumption))
+        earliest(
+            earliest(self.timeout, sample),
+            earliest(self.channels.deadline(), resumption),
+        )
     }
 
     /// Moves the deadlines back after the process was paused.
@@ -261,7 +290,9 @@ impl Connection {
     }
 
     fn read(&mut self, queues: &mut Queues) {
-        if matches!(self.state, State::Header) && !self.read_protocol_header(RabbitMqVersion::of(queues)) {
+        if matches!(self.state, State::Header)
+            && !self.read_protocol_header(RabbitMqVersion::of(queues))
+        {
             return;
         }
         while !self.is_closed() {
@@ -294,7 +325,9 @@ impl Connection {
 
     /// True if frames follow.
     fn read_protocol_header(&mut self, version: RabbitMqVersion) -> bool {
-        let Some(header) = self.splitter.take(PROTOCOL_HEADER.len()) else { return false };
+        let Some(header) = self.splitter.take(PROTOCOL_HEADER.len()) else {
+            return false;
+        };
         if handshake::is_supported(&header) {
             self.outbox.method(0, &handshake::start(version));
             self.state = State::Starting;
@@ -311,23 +344,37 @@ impl Connection {
             return false;
         }
         let channel = self.channels.get(frame.channel);
-        let is_blocked = self.blocking.reason.is_some() && channel.is_some_and(|it| it.is_publishing(frame));
+        let is_blocked =
+            self.blocking.reason.is_some() && channel.is_some_and(|it| it.is_publishing(frame));
         let is_busy = channel.is_some_and(|it| {
             it.is_busy_for(frame) || self.channels.pending_replies() >= PENDING_REPLIES_MAX
         });
         // The client is told of a block, which may also be what keeps the channel busy.
-        self.flow.stalls(self.has_unread_replies(), is_busy && !is_blocked, is_blocked)
+        self.flow.stalls(
+            self.has_unread_replies(),
+            is_busy && !is_blocked,
+            is_blocked,
+        )
     }
 
     fn stall(&mut self, frame: Frame) {
         self.stalled = Some(frame);
-        let Blocking { reason: Some(reason), notify: true, is_announced: false } = self.blocking else {
+        let Blocking {
+            reason: Some(reason),
+            notify: true,
+            is_announced: false,
+        } = self.blocking
+        else {
             return;
         };
         if self.is_held_up() && self.understands_blocked {
             self.blocking.is_announced = true;
-            self.outbox
-                .method(0, &Method::ConnectionBlocked { reason: Bytes::from_static(reason.as_bytes()) });
+            self.outbox.method(
+                0,
+                &Method::ConnectionBlocked {
+                    reason: Bytes::from_static(reason.as_bytes()),
+                },
+            );
         }
     }
 
@@ -339,13 +386,21 @@ impl Connection {
         match (frame.channel, frame.kind) {
             _ if !frame.is_known() => Err(Exception::unknown(&frame)),
             (1.., Kind::Method | Kind::Header | Kind::Body) if self.is_running() => {
-                self.channels.receive(self.flow.now, frame, &mut Context { queues, outbox: &mut self.outbox })
+                self.channels.receive(
+                    self.flow.now,
+                    frame,
+                    &mut Context {
+                        queues,
+                        outbox: &mut self.outbox,
+                    },
+                )
             }
             (0, Kind::Heartbeat) => Ok(()),
             (0, Kind::Method) => {
                 let method = channel::decode(&frame)?;
                 let id = method.id();
-                self.handle_method(method, queues).map_err(|exception| exception.in_method(id))
+                self.handle_method(method, queues)
+                    .map_err(|exception| exception.in_method(id))
             }
             _ => Err(Exception::unexpected(&frame)),
         }
@@ -353,27 +408,51 @@ impl Connection {
 
     fn handle_method(&mut self, method: Method, queues: &mut Queues) -> Result<(), Exception> {
         match (&self.state, method) {
-            (State::Starting, Method::ConnectionStartOk { client_properties, mechanism, response, .. }) => {
+            (
+                State::Starting,
+                Method::ConnectionStartOk {
+                    client_properties,
+                    mechanism,
+                    response,
+                    ..
+                },
+            ) => {
                 self.client.properties = client_properties;
                 self.log_in(&mechanism, response, queues)?;
             }
-            (State::Tuning, Method::ConnectionTuneOk { channel_max, frame_max, heartbeat }) => {
-                handshake::check_tune(channel_max, frame_max, RabbitMqVersion::of(queues)).inspect_err(
-                    |refusal| {
-                        handshake::warn_of_refused_tune(&self.client.properties, frame_max, refusal, queues);
-                    },
-                )?;
+            (
+                State::Tuning,
+                Method::ConnectionTuneOk {
+                    channel_max,
+                    frame_max,
+                    heartbeat,
+                },
+            ) => {
+                handshake::check_tune(channel_max, frame_max, RabbitMqVersion::of(queues))
+                    .inspect_err(|refusal| {
+                        handshake::warn_of_refused_tune(
+                            &self.client.properties,
+                            frame_max,
+                            refusal,
+                            queues,
+                        );
+                    })?;
                 self.channels.count_max = channel_max;
                 self.outbox.frame_max = frame_max;
                 self.heartbeat = Heartbeat::new(self.flow.now, heartbeat);
-                self.close_timeout =
-                    self.heartbeat.as_ref().map_or(CLOSE_TIMEOUT, |it| it.interval.min(CLOSE_TIMEOUT));
+                self.close_timeout = self
+                    .heartbeat
+                    .as_ref()
+                    .map_or(CLOSE_TIMEOUT, |it| it.interval.min(CLOSE_TIMEOUT));
                 self.state = State::Opening;
             }
             (State::Opening, Method::ConnectionOpen { virtual_host }) => {
                 self.client.vhost = utf8(&virtual_host)?.into();
                 queues.connect(self.id, std::mem::take(&mut self.client))?;
-                let heartbeat = self.heartbeat.as_ref().map_or(Duration::ZERO, |it| it.interval);
+                let heartbeat = self
+                    .heartbeat
+                    .as_ref()
+                    .map_or(Duration::ZERO, |it| it.interval);
                 queues.set_tuning(
                     self.id,
                     Tuning::new(self.channels.count_max, self.outbox.frame_max, heartbeat),
@@ -388,16 +467,24 @@ impl Connection {
                 self.outbox.method(0, &Method::ConnectionUpdateSecretOk);
             }
             (state, _) => {
-                let state = if matches!(state, State::Running) { "running" } else { "opening" };
-                return Err(
-                    Code::CHANNEL_ERROR.because(format!("unexpected method in connection state {state}"))
-                );
+                let state = if matches!(state, State::Running) {
+                    "running"
+                } else {
+                    "opening"
+                };
+                return Err(Code::CHANNEL_ERROR
+                    .because(format!("unexpected method in connection state {state}")));
             }
         }
         Ok(())
     }
 
-    fn log_in(&mut self, mechanism: &[u8], response: Bytes, queues: &mut Queues) -> Result<(), Exception> {
+    fn log_in(
+        &mut self,
+        mechanism: &[u8],
+        response: Bytes,
+        queues: &mut Queues,
+    ) -> Result<(), Exception> {
         let has = |capability| handshake::has_capability(&self.client.properties, capability);
         match handshake::log_in(mechanism, response, self.port_users.take().as_ref(), queues) {
             Ok((user, rights)) => {
@@ -408,7 +495,9 @@ impl Connection {
                 self.outbox.method(0, &handshake::tune(self.is_in_process));
                 self.state = State::Tuning;
             }
-            Err(refusal) if refusal.code == Code::ACCESS_REFUSED && has("authentication_failure_close") => {
+            Err(refusal)
+                if refusal.code == Code::ACCESS_REFUSED && has("authentication_failure_close") =>
+            {
                 self.drain(Some(refusal), queues);
             }
             Err(exception) => return Err(exception),
@@ -423,7 +512,9 @@ impl Connection {
         match self.state {
             State::Opening | State::Running => self.drain(Some(exception), queues),
             // RabbitMQ only logs why it refuses the limits. A warning can be overlooked, so the client is told too.
-            State::Tuning if exception.code == Code::NOT_ALLOWED => self.drain(Some(exception), queues),
+            State::Tuning if exception.code == Code::NOT_ALLOWED => {
+                self.drain(Some(exception), queues)
+            }
             State::Header | State::Starting | State::Tuning => self.await_socket_end(true),
             State::Draining { .. } | State::Closing { .. } | State::Closed => {}
         }
@@ -434,7 +525,10 @@ impl Connection {
         match self.state {
             State::Running => {
                 let exception = Some(Code::CONNECTION_FORCED.because(reason));
-                self.state = State::Draining { exception, owes_close_ok: false };
+                self.state = State::Draining {
+                    exception,
+                    owes_close_ok: false,
+                };
             }
             State::Draining { .. } | State::Closing { .. } => {}
             _ => self.drop_socket(),
@@ -445,13 +539,28 @@ impl Connection {
 
     /// Begins to close: for an exception, or without one for the client's connection.close.
     fn drain(&mut self, exception: Option<Exception>, queues: &mut Queues) {
-        self.state = State::Draining { owes_close_ok: exception.is_none(), exception };
-        self.channels.drain(self.flow.now, &mut Context { queues, outbox: &mut self.outbox });
+        self.state = State::Draining {
+            owes_close_ok: exception.is_none(),
+            exception,
+        };
+        self.channels.drain(
+            self.flow.now,
+            &mut Context {
+                queues,
+                outbox: &mut self.outbox,
+            },
+        );
         self.close_if_drained(queues);
     }
 
     fn close_if_drained(&mut self, queues: &mut Queues) {
-        let State::Draining { exception, owes_close_ok } = &self.state else { return };
+        let State::Draining {
+            exception,
+            owes_close_ok,
+        } = &self.state
+        else {
+            return;
+        };
         if self.channels.is_draining() {
             return;
         }
@@ -476,7 +585,10 @@ impl Connection {
 
     fn handle_while_closing(&mut self, frame: &Frame) {
         let has_room = !self.has_unread_replies();
-        match (frame.method_id().filter(|_| frame.channel == 0), &mut self.state) {
+        match (
+            frame.method_id().filter(|_| frame.channel == 0),
+            &mut self.state,
+        ) {
             (Some(CLOSE), State::Draining { owes_close_ok, .. }) => *owes_close_ok = true,
             (Some(CLOSE), State::Closing { is_mute: false }) if has_room => {
                 self.outbox.method(0, &Method::ConnectionCloseOk);

@@ -36,7 +36,10 @@ impl Consumers {
 
     /// The active consumers that don't acknowledge.
     pub fn without_acks(&self) -> impl Iterator<Item = ConsumerId> {
-        self.active.values().copied().filter(|id| self.all.get(id).is_some_and(|consumer| consumer.no_ack))
+        self.active
+            .values()
+            .copied()
+            .filter(|id| self.all.get(id).is_some_and(|consumer| consumer.no_ack))
     }
 
     /// Frees the tag.
@@ -80,11 +83,18 @@ impl Unacked {
     ) -> Result<(), Error> {
         let last = match self.by_tag.remove(&tag) {
             None if tag == 0 && multiple => None,
-            None => return Err(ErrorKind::PreconditionFailed.because(format!("unknown delivery tag {tag}"))),
+            None => {
+                return Err(
+                    ErrorKind::PreconditionFailed.because(format!("unknown delivery tag {tag}"))
+                );
+            }
             id => id,
         };
         while multiple
-            && let Some(first) = self.by_tag.first_entry().filter(|first| tag == 0 || *first.key() < tag)
+            && let Some(first) = self
+                .by_tag
+                .first_entry()
+                .filter(|first| tag == 0 || *first.key() < tag)
         {
             take(*first.key(), first.remove());
         }

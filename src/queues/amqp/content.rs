@@ -39,12 +39,18 @@ impl Publish {
         let wrong = |cause: &dyn std::fmt::Display| {
             Code::FRAME_ERROR.because(format!("cannot decode the properties: {cause}"))
         };
-        let mut properties = codec::read_properties(&mut self.properties).map_err(|cause| wrong(&cause))?;
+        let mut properties =
+            codec::read_properties(&mut self.properties).map_err(|cause| wrong(&cause))?;
         if !self.properties.is_empty() {
             return Err(wrong(&"bytes follow the last one"));
         }
         tabmq_queues::amqp1::drop_sections(&mut properties);
-        Ok(Message { exchange: self.exchange, routing_key: self.routing_key, properties, body: self.body })
+        Ok(Message {
+            exchange: self.exchange,
+            routing_key: self.routing_key,
+            properties,
+            body: self.body,
+        })
     }
 }
 
@@ -87,7 +93,9 @@ impl Assembly {
         let size = match (self.body_bytes, frame.kind) {
             (None, Kind::Header) => self.add_header(frame.payload)?,
             (None, _) => return Err(expected_header("non content header frame")),
-            (Some(size), Kind::Body) => self.add_body(&frame.payload, size, body_bytes_max).map(|()| size)?,
+            (Some(size), Kind::Body) => self
+                .add_body(&frame.payload, size, body_bytes_max)
+                .map(|()| size)?,
             (Some(_), _) => {
                 return Err(Code::UNEXPECTED_FRAME
                     .because("expected content body, got non content body frame instead"));
@@ -116,8 +124,8 @@ impl Assembly {
 
     /// Returns the size of the body.
     fn add_header(&mut self, payload: Bytes) -> Result<u64, Exception> {
-        let header =
-            ContentHeader::decode(payload).map_err(|_| expected_header("non content header frame"))?;
+        let header = ContentHeader::decode(payload)
+            .map_err(|_| expected_header("non content header frame"))?;
         if header.class != BASIC_CLASS {
             return Err(expected_header(&format!("one for class {}", header.class)));
         }
@@ -129,8 +137,9 @@ impl Assembly {
     fn add_body(&mut self, part: &[u8], size: u64, body_bytes_max: u64) -> Result<(), Exception> {
         self.received += part.len() as u64;
         if self.received > size {
-            let text =
-                format!("the body frames have more than the {size} bytes that the content header gives");
+            let text = format!(
+                "the body frames have more than the {size} bytes that the content header gives"
+            );
             return Err(Code::FRAME_ERROR.because(text));
         }
         if size > body_bytes_max {
@@ -148,6 +157,7 @@ impl Assembly {
 }
 
 fn expected_header(got: &str) -> Exception {
-    Code::UNEXPECTED_FRAME
-        .because(format!("expected content header for class {BASIC_CLASS}, got {got} instead"))
+    Code::UNEXPECTED_FRAME.because(format!(
+        "expected content header for class {BASIC_CLASS}, got {got} instead"
+    ))
 }

@@ -30,7 +30,11 @@ impl Code {
 
     /// An exception with this code that names no method.
     pub fn because(self, text: impl Into<String>) -> Exception {
-        Exception { code: self, text: text.into(), method: (0, 0) }
+        Exception {
+            code: self,
+            text: text.into(),
+            method: (0, 0),
+        }
     }
 }
 
@@ -45,7 +49,11 @@ pub struct Exception {
 impl Exception {
     /// Names the class and number of the method that has failed, unless one is named.
     pub fn in_method(self, id: (u16, u16)) -> Self {
-        if self.method == (0, 0) { Self { method: id, ..self } } else { self }
+        if self.method == (0, 0) {
+            Self { method: id, ..self }
+        } else {
+            self
+        }
     }
 
     /// True if it closes only its channel.
@@ -55,7 +63,12 @@ impl Exception {
 
     pub fn channel_close(&self) -> Method {
         let (class_id, method_id) = self.method;
-        Method::ChannelClose { reply_code: self.code.0, reply_text: self.reply_text(), class_id, method_id }
+        Method::ChannelClose {
+            reply_code: self.code.0,
+            reply_text: self.reply_text(),
+            class_id,
+            method_id,
+        }
     }
 
     pub fn connection_close(&self) -> Method {
@@ -91,9 +104,20 @@ impl Exception {
     /// For a frame that the splitter has refused.
     pub fn broken(error: FrameError, frame_max: u32) -> Self {
         Code::FRAME_ERROR.because(match error {
-            FrameError::TooLarge { kind, channel, size } => {
-                let frame = describe(&Frame { kind, channel, payload: Bytes::new() });
-                format!("{frame}: {{frame_too_large,{size},{}}}", frame_max - OVERHEAD as u32)
+            FrameError::TooLarge {
+                kind,
+                channel,
+                size,
+            } => {
+                let frame = describe(&Frame {
+                    kind,
+                    channel,
+                    payload: Bytes::new(),
+                });
+                format!(
+                    "{frame}: {{frame_too_large,{size},{}}}",
+                    frame_max - OVERHEAD as u32
+                )
             }
             FrameError::BadEnd(frame, end) => {
                 format!("{}: {{invalid_frame_end_marker,{end}}}", describe(&frame))
@@ -109,7 +133,10 @@ impl Exception {
             MethodError::Fields(class, id, cause) => {
                 let text = match cause {
                     None | Some(DecodeError::Cut) => {
-                        format!("cannot decode {}", as_numbers(frame.payload.get(4..).unwrap_or_default()))
+                        format!(
+                            "cannot decode {}",
+                            as_numbers(frame.payload.get(4..).unwrap_or_default())
+                        )
                     }
                     Some(cause) => format!("cannot decode a table: {cause}"),
                 };
@@ -147,10 +174,17 @@ pub fn utf8(text: &[u8]) -> Result<&str, Exception> {
 /// The type and the first bytes of a frame, as Erlang prints them.
 fn describe(frame: &Frame) -> String {
     let start = frame.payload.get(..16).unwrap_or(&frame.payload);
-    let which = if start.len() < frame.payload.len() { "first 16" } else { "all" };
+    let which = if start.len() < frame.payload.len() {
+        "first 16"
+    } else {
+        "all"
+    };
     let bytes = match std::str::from_utf8(start) {
         Ok(text) if !text.is_empty() && text.bytes().all(|byte| matches!(byte, b' '..=b'~')) => {
-            format!("<<\"{}\">>", text.replace('\\', "\\\\").replace('"', "\\\""))
+            format!(
+                "<<\"{}\">>",
+                text.replace('\\', "\\\\").replace('"', "\\\"")
+            )
         }
         _ => as_numbers(start),
     };

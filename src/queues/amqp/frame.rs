@@ -77,7 +77,10 @@ pub struct Frame {
 impl Frame {
     /// The class and number of its method, if it is a method frame.
     pub fn method_id(&self) -> Option<(u16, u16)> {
-        let [c0, c1, m0, m1] = *self.payload.first_chunk().filter(|_| self.kind == Kind::Method)?;
+        let [c0, c1, m0, m1] = *self
+            .payload
+            .first_chunk()
+            .filter(|_| self.kind == Kind::Method)?;
         Some((u16::from_be_bytes([c0, c1]), u16::from_be_bytes([m0, m1])))
     }
 
@@ -177,23 +180,41 @@ impl Splitter {
 
     /// Takes the next frame, if all of it is here. `payload_max` is in bytes, inclusive.
     pub fn next_frame(&mut self, payload_max: usize) -> Result<Option<Frame>, FrameError> {
-        let Some([kind, c0, c1, size @ ..]) = self.peek::<HEAD_BYTES>() else { return Ok(None) };
-        let (kind, channel, size) = (Kind::of(kind), u16::from_be_bytes([c0, c1]), u32::from_be_bytes(size));
+        let Some([kind, c0, c1, size @ ..]) = self.peek::<HEAD_BYTES>() else {
+            return Ok(None);
+        };
+        let (kind, channel, size) = (
+            Kind::of(kind),
+            u16::from_be_bytes([c0, c1]),
+            u32::from_be_bytes(size),
+        );
         let whole = u64::from(size) + OVERHEAD as u64;
         if size as usize > payload_max {
             let here = whole.min(self.length as u64);
             self.advance(here as usize);
             self.to_skip = whole - here;
-            return Err(FrameError::TooLarge { kind, channel, size });
+            return Err(FrameError::TooLarge {
+                kind,
+                channel,
+                size,
+            });
         }
         if whole > self.length as u64 {
             return Ok(None);
         }
         self.advance(HEAD_BYTES);
-        let frame = Frame { kind, channel, payload: self.take(size as usize).unwrap_or_default() };
+        let frame = Frame {
+            kind,
+            channel,
+            payload: self.take(size as usize).unwrap_or_default(),
+        };
         let [end] = self.peek().unwrap_or_default();
         self.advance(1);
-        if end == END { Ok(Some(frame)) } else { Err(FrameError::BadEnd(frame, end)) }
+        if end == END {
+            Ok(Some(frame))
+        } else {
+            Err(FrameError::BadEnd(frame, end))
+        }
     }
 
     /// Drops `length` bytes, which must be here.
@@ -225,7 +246,11 @@ impl ContentHeader {
     /// Reads the payload of a header frame.
     pub fn decode(mut payload: Bytes) -> Result<Self, DecodeError> {
         let (class, _weight) = (payload.try_get_u16()?, payload.try_get_u16()?);
-        Ok(Self { class, body_size: payload.try_get_u64()?, properties: payload })
+        Ok(Self {
+            class,
+            body_size: payload.try_get_u64()?,
+            properties: payload,
+        })
     }
 }
 
@@ -243,14 +268,23 @@ pub fn write_method(to: &mut Vec<u8>, channel: u16, method: &Method) {
 }
 
 /// Writes the header frame and the body frames of a message. `frame_max` counts a frame's 8 bytes; 0: no limit.
-pub fn write_content(to: &mut Vec<u8>, channel: u16, properties: &Properties, body: &[u8], frame_max: u32) {
+pub fn write_content(
+    to: &mut Vec<u8>,
+    channel: u16,
+    properties: &Properties,
+    body: &[u8],
+    frame_max: u32,
+) {
     write_frame(to, Kind::Header, channel, |to| {
         to.put_u16(BASIC_CLASS);
         to.put_u16(0);
         to.put_u64(body.len() as u64);
         codec::write_properties(to, properties);
     });
-    let part_max = (frame_max as usize).checked_sub(OVERHEAD).filter(|max| *max > 0).unwrap_or(usize::MAX);
+    let part_max = (frame_max as usize)
+        .checked_sub(OVERHEAD)
+        .filter(|max| *max > 0)
+        .unwrap_or(usize::MAX);
     to.reserve(body.len() + body.len().div_ceil(part_max) * OVERHEAD);
     for part in body.chunks(part_max) {
         write_frame(to, Kind::Body, channel, |to| to.extend_from_slice(part));

@@ -5,7 +5,9 @@ use tabmq_queues::{Name, PortUsers, Queues, RabbitMqVersion, Table, Value, codec
 
 use crate::exception::{Code, Exception};
 use crate::frame::PROTOCOL_HEADER;
-use crate::limits::{CHANNELS_MAX, FRAME_BYTES_MAX, FRAME_BYTES_MIN, HEARTBEAT_SECONDS, OLD_FRAME_BYTES_MIN};
+use crate::limits::{
+    CHANNELS_MAX, FRAME_BYTES_MAX, FRAME_BYTES_MIN, HEARTBEAT_SECONDS, OLD_FRAME_BYTES_MIN,
+};
 use crate::method::Method;
 
 /// The version of RabbitMQ whose answers are given, unless the host chooses another.
@@ -26,7 +28,11 @@ const CAPABILITIES: [&str; 9] = [
 /// The limits that the server proposes. A client in the same process needs no heartbeats.
 pub const fn tune(is_in_process: bool) -> Method {
     let heartbeat = if is_in_process { 0 } else { HEARTBEAT_SECONDS };
-    Method::ConnectionTune { channel_max: CHANNELS_MAX, frame_max: FRAME_BYTES_MAX, heartbeat }
+    Method::ConnectionTune {
+        channel_max: CHANNELS_MAX,
+        frame_max: FRAME_BYTES_MAX,
+        heartbeat,
+    }
 }
 
 /// True for the protocol headers of AMQP 0-9-1 and 0-9.
@@ -36,12 +42,22 @@ pub fn is_supported(header: &[u8]) -> bool {
 
 /// The server's first method.
 pub fn start(version: RabbitMqVersion) -> Method {
-    let capabilities = CAPABILITIES.into_iter().map(|name| (name, Value::Bool(true))).collect();
-    let information = concat!("tabmq ", env!("CARGO_PKG_VERSION"), ", a RabbitMQ-compatible queue server");
+    let capabilities = CAPABILITIES
+        .into_iter()
+        .map(|name| (name, Value::Bool(true)))
+        .collect();
+    let information = concat!(
+        "tabmq ",
+        env!("CARGO_PKG_VERSION"),
+        ", a RabbitMQ-compatible queue server"
+    );
     let properties = [
         ("capabilities", Value::Table(capabilities)),
         ("cluster_name", Value::text("tabmq")),
-        ("copyright", Value::text("The tabmq authors, under the Apache License 2.0")),
+        (
+            "copyright",
+            Value::text("The tabmq authors, under the Apache License 2.0"),
+        ),
         ("information", Value::text(information)),
         ("platform", Value::text("Rust")),
         ("product", Value::text("RabbitMQ")),
@@ -72,11 +88,18 @@ pub enum Rights {
 
 impl Rights {
     /// `None` if the login is refused. A port that has users refuses guest with the password guest, which everybody knows.
-    pub fn of(user: &str, password: &[u8], port: Option<&PortUsers>, queues: &Queues) -> Option<Self> {
+    pub fn of(
+        user: &str,
+        password: &[u8],
+        port: Option<&PortUsers>,
+        queues: &Queues,
+    ) -> Option<Self> {
         match port.map(|port| port.check(user, password)) {
             Some(Some(is_right)) => is_right.then_some(Self::All),
             Some(None) if user == "guest" && password == b"guest" => None,
-            _ => queues.authenticate(user, password).then_some(Self::ByPermissions),
+            _ => queues
+                .authenticate(user, password)
+                .then_some(Self::ByPermissions),
         }
     }
 }
@@ -123,28 +146,45 @@ fn read_amqplain(response: Bytes) -> Option<(Bytes, Bytes)> {
 }
 
 /// Checks the limits that a client has chosen.
-pub fn check_tune(channel_max: u16, frame_max: u32, version: RabbitMqVersion) -> Result<(), Exception> {
-    let frame_bytes_min =
-        if version <= RabbitMqVersion::V4_0 { OLD_FRAME_BYTES_MIN } else { FRAME_BYTES_MIN };
+pub fn check_tune(
+    channel_max: u16,
+    frame_max: u32,
+    version: RabbitMqVersion,
+) -> Result<(), Exception> {
+    let frame_bytes_min = if version <= RabbitMqVersion::V4_0 {
+        OLD_FRAME_BYTES_MIN
+    } else {
+        FRAME_BYTES_MIN
+    };
     let fields = [
         ("frame_max", frame_max, frame_bytes_min, FRAME_BYTES_MAX),
         ("channel_max", channel_max.into(), 1, CHANNELS_MAX.into()),
     ];
     for (field, value, min, max) in fields {
-        let note = if field == "channel_max" && value == 0 { " (no limit)" } else { "" };
+        let note = if field == "channel_max" && value == 0 {
+            " (no limit)"
+        } else {
+            ""
+        };
         let (relation, bound) = match value {
             _ if value == 0 || value > max => ("higher than the maximum", max),
             _ if value < min => ("lower than the minimum", min),
             _ => continue,
         };
-        let text = format!("negotiated {field} = {value}{note} is {relation} allowed value ({bound})");
+        let text =
+            format!("negotiated {field} = {value}{note} is {relation} allowed value ({bound})");
         return Err(Code::NOT_ALLOWED.because(text).in_method(tune(false).id()));
     }
     Ok(())
 }
 
 /// Says why `check_tune` has refused a client, because libraries such as amqplib don't show the text of connection.close.
-pub fn warn_of_refused_tune(properties: &Table, frame_max: u32, refusal: &Exception, queues: &mut Queues) {
+pub fn warn_of_refused_tune(
+    properties: &Table,
+    frame_max: u32,
+    refusal: &Exception,
+    queues: &mut Queues,
+) {
     let advice = if (OLD_FRAME_BYTES_MIN..FRAME_BYTES_MIN).contains(&frame_max)
         && refusal.text.contains("frame_max")
     {
@@ -153,7 +193,11 @@ pub fn warn_of_refused_tune(properties: &Table, frame_max: u32, refusal: &Except
     } else {
         ""
     };
-    let text = format!("closed the connection of {}: {}.{advice}", describe_client(properties), refusal.text);
+    let text = format!(
+        "closed the connection of {}: {}.{advice}",
+        describe_client(properties),
+        refusal.text
+    );
     queues.warn("clients with refused limits", &text, &text);
 }
 

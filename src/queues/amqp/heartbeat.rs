@@ -30,7 +30,13 @@ impl Heartbeat {
     pub fn new(now: Instant, seconds: u16) -> Option<Self> {
         let interval = Duration::from_secs(seconds.into());
         let next_sample = now + interval / 2;
-        (seconds > 0).then_some(Self { interval, next_sample, received: 0, written: 0, silent_samples: 0 })
+        (seconds > 0).then_some(Self {
+            interval,
+            next_sample,
+            received: 0,
+            written: 0,
+            silent_samples: 0,
+        })
     }
 
     /// Takes the connection's totals of bytes, without those of its own heartbeats. While the server does not read, silence does not count.
@@ -40,7 +46,11 @@ impl Heartbeat {
         }
         self.next_sample = now + self.interval / 2;
         let is_silent = std::mem::replace(&mut self.received, received) == received && is_reading;
-        self.silent_samples = if is_silent { self.silent_samples + 1 } else { 0 };
+        self.silent_samples = if is_silent {
+            self.silent_samples + 1
+        } else {
+            0
+        };
         // The first sample always sends one, as RabbitMQ does.
         let is_idle = [0, written].contains(&std::mem::replace(&mut self.written, written));
         match (self.silent_samples >= SILENT_SAMPLES_MAX, is_idle) {

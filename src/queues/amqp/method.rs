@@ -196,7 +196,11 @@ impl Method {
         let (Ok(class), Ok(id)) = (payload.try_get_u16(), payload.try_get_u16()) else {
             return Err(MethodError::NoId);
         };
-        let mut reader = Reader { from: payload, octet: 0, bits: 0 };
+        let mut reader = Reader {
+            from: payload,
+            octet: 0,
+            bits: 0,
+        };
         match Self::read((class, id), &mut reader) {
             Ok(Some(method)) if reader.from.is_empty() => Ok(method),
             Ok(Some(_)) => Err(MethodError::Fields(class, id, None)),
@@ -207,7 +211,10 @@ impl Method {
 
     /// The name of the method with this class and number, as RabbitMQ writes it: `queue.declare_ok`.
     pub fn name_of(id: (u16, u16)) -> Option<&'static str> {
-        Self::ALL.iter().find(|row| (row.0, row.1) == id).map(|row| row.2)
+        Self::ALL
+            .iter()
+            .find(|row| (row.0, row.1) == id)
+            .map(|row| row.2)
     }
 
     /// Its name, as RabbitMQ writes it.
@@ -280,7 +287,11 @@ struct Writer<'a> {
 
 impl Writer<'_> {
     fn bit(&mut self, is_set: &bool) {
-        let octet = if self.bits == 0 { 0 } else { self.to.pop().unwrap_or(0) };
+        let octet = if self.bits == 0 {
+            0
+        } else {
+            self.to.pop().unwrap_or(0)
+        };
         self.to.push(octet | u8::from(*is_set) << self.bits);
         self.bits += 1;
     }

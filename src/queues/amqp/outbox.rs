@@ -83,7 +83,13 @@ impl Outbox {
 
     /// Writes basic.ack for one publish.
     pub fn ack(&mut self, channel: u16, delivery_tag: u64) -> Position {
-        self.method(channel, &Method::BasicAck { delivery_tag, multiple: false });
+        self.method(
+            channel,
+            &Method::BasicAck {
+                delivery_tag,
+                multiple: false,
+            },
+        );
         Position(self.taken + self.bytes.len() as u64)
     }
 
@@ -100,7 +106,13 @@ impl Outbox {
     }
 
     /// Writes basic.deliver. It makes no `Method`, which would copy the exchange's name for each message.
-    pub fn deliver(&mut self, channel: u16, consumer_tag: &[u8], delivery_tag: u64, delivery: &Delivery) {
+    pub fn deliver(
+        &mut self,
+        channel: u16,
+        consumer_tag: &[u8],
+        delivery_tag: u64,
+        delivery: &Delivery,
+    ) {
         let start = self.bytes.len();
         self.bytes.reserve(self.capacity_hint.saturating_sub(start));
         frame::write_frame(&mut self.bytes, Kind::Method, channel, |to| {
@@ -156,7 +168,11 @@ fn properties_of(delivery: &Delivery) -> Cow<'_, Properties> {
         amqp1::drop_sections(properties.to_mut());
     }
     for (name, value) in &delivery.extra_headers.0 {
-        properties.to_mut().headers.get_or_insert_default().set(name, value.clone());
+        properties
+            .to_mut()
+            .headers
+            .get_or_insert_default()
+            .set(name, value.clone());
     }
     properties
 }

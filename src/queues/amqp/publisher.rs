@@ -55,12 +55,21 @@ pub struct Publisher {
 
 impl Publisher {
     pub fn new(session: SessionId) -> Self {
-        Self { session, mode: Mode::Plain, confirms: Confirms::default(), is_refused: false }
+        Self {
+            session,
+            mode: Mode::Plain,
+            confirms: Confirms::default(),
+            is_refused: false,
+        }
     }
 
     /// The bytes of the open transaction.
     pub fn held_bytes(&self) -> usize {
-        if let Mode::Transactional(transaction) = &self.mode { transaction.bytes } else { 0 }
+        if let Mode::Transactional(transaction) = &self.mode {
+            transaction.bytes
+        } else {
+            0
+        }
     }
 
     /// True if no publish waits for the queues.
@@ -84,7 +93,9 @@ impl Publisher {
     pub fn select_transactions(&mut self) -> Result<(), Exception> {
         match self.mode {
             Mode::Confirming => {
-                return Err(Code::PRECONDITION_FAILED.because("cannot switch from confirm to tx mode"));
+                return Err(
+                    Code::PRECONDITION_FAILED.because("cannot switch from confirm to tx mode")
+                );
             }
             Mode::Plain => self.mode = Mode::Transactional(Transaction::default()),
             Mode::Transactional(_) => {}
@@ -93,7 +104,11 @@ impl Publisher {
     }
 
     pub fn transaction(&mut self) -> Option<&mut Transaction> {
-        if let Mode::Transactional(transaction) = &mut self.mode { Some(transaction) } else { None }
+        if let Mode::Transactional(transaction) = &mut self.mode {
+            Some(transaction)
+        } else {
+            None
+        }
     }
 
     /// Ends the open transaction, and begins the next.
@@ -119,11 +134,16 @@ impl Publisher {
 
     /// Applies the open transaction: all of it, or nothing if one of its publishes is no longer allowed.
     pub fn commit(&mut self, queues: &mut Queues, outbox: &mut Outbox) -> Result<(), Exception> {
-        let Transaction { publishes, acks, .. } = self.take_transaction()?;
+        let Transaction {
+            publishes, acks, ..
+        } = self.take_transaction()?;
         for publish in &publishes {
             queues.check_publish(self.session, &publish.clone().into_message()?)?;
         }
-        let acked = acks.iter().filter(|ack| ack.outcome == Outcome::Ack).map(|ack| ack.id);
+        let acked = acks
+            .iter()
+            .filter(|ack| ack.outcome == Outcome::Ack)
+            .map(|ack| ack.id);
         if queues.loses_acks(self.session, acked) {
             return Ok(());
         }
@@ -147,7 +167,8 @@ impl Publisher {
         outbox: &mut Outbox,
     ) -> Option<Result<(), Exception>> {
         if !self.is_committing() {
-            self.confirms.answer(self.session.number as u16, ticket, accepted, outbox);
+            self.confirms
+                .answer(self.session.number as u16, ticket, accepted, outbox);
             return None;
         }
         self.confirms.forget(ticket);
@@ -158,7 +179,12 @@ impl Publisher {
         })
     }
 
-    fn route(&mut self, publish: Publish, queues: &mut Queues, outbox: &mut Outbox) -> Result<(), Exception> {
+    fn route(
+        &mut self,
+        publish: Publish,
+        queues: &mut Queues,
+        outbox: &mut Outbox,
+    ) -> Result<(), Exception> {
         let mandatory = publish.mandatory;
         let ticket = (!matches!(self.mode, Mode::Plain)).then(|| self.confirms.next_ticket());
         let unrouted = queues.publish(self.session, publish.into_message()?, ticket)?;
@@ -166,7 +192,9 @@ impl Publisher {
         if ticket.is_some() {
             self.confirms.expect();
         }
-        let Some(message) = unrouted else { return Ok(()) };
+        let Some(message) = unrouted else {
+            return Ok(());
+        };
 
         let channel = self.session.number as u16;
         if mandatory {

@@ -27,9 +27,12 @@ pub struct Frame {
 
 /// The length of the first frame, once all of it is there. A wrong size is an error at once.
 pub fn measure(input: &[u8]) -> Result<Option<usize>, Error> {
-    let Some(size) = input.first_chunk().map(|size| u32::from_be_bytes(*size)) else { return Ok(None) };
+    let Some(size) = input.first_chunk().map(|size| u32::from_be_bytes(*size)) else {
+        return Ok(None);
+    };
     if !(8..=FRAME_BYTES_MAX).contains(&size) {
-        let text = format!("frame size ({size} bytes) is not between 8 and {FRAME_BYTES_MAX} bytes");
+        let text =
+            format!("frame size ({size} bytes) is not between 8 and {FRAME_BYTES_MAX} bytes");
         return Err(Condition::FRAMING_ERROR.because(text));
     }
     Ok(Some(size as usize).filter(|size| *size <= input.len()))
@@ -38,10 +41,17 @@ pub fn measure(input: &[u8]) -> Result<Option<usize>, Error> {
 /// Decodes a frame of the length that `measure` gave. `None` if it is empty.
 pub fn read(frame: &Bytes) -> Result<Option<Frame>, Error> {
     let (body, channel) = match frame[..] {
-        [_, _, _, _, offset @ 2..=255, 0 | 1, high, low, ..] if 4 * usize::from(offset) <= frame.len() => {
-            (frame.slice(4 * usize::from(offset)..), u16::from_be_bytes([high, low]))
+        [_, _, _, _, offset @ 2..=255, 0 | 1, high, low, ..]
+            if 4 * usize::from(offset) <= frame.len() =>
+        {
+            (
+                frame.slice(4 * usize::from(offset)..),
+                u16::from_be_bytes([high, low]),
+            )
         }
-        _ => return Err(Condition::FRAMING_ERROR.because("a frame has a wrong data offset or type")),
+        _ => {
+            return Err(Condition::FRAMING_ERROR.because("a frame has a wrong data offset or type"));
+        }
     };
     if body.is_empty() {
         return Ok(None);
@@ -49,14 +59,27 @@ pub fn read(frame: &Bytes) -> Result<Option<Frame>, Error> {
     let mut reader = Reader::with_limit(&body, FRAME_VALUES_MAX.min(2 * body.len() + 256));
     let performative = Fields::of(reader.value()?)?
         .ok_or_else(|| Condition::DECODE_ERROR.because("a frame has no performative"))?;
-    Ok(Some(Frame { channel, performative, payload: body.slice(reader.position()..) }))
+    Ok(Some(Frame {
+        channel,
+        performative,
+        payload: body.slice(reader.position()..),
+    }))
 }
 
 /// Appends a frame with the performative of this `code`.
 pub fn write(to: &mut Vec<u8>, channel: u16, code: u64, fields: Vec<Value>, payload: &[u8]) {
     let start = to.len();
     let [high, low] = channel.to_be_bytes();
-    to.extend_from_slice(&[0, 0, 0, 0, 2, u8::from(code >= code::SASL_MECHANISMS), high, low]);
+    to.extend_from_slice(&[
+        0,
+        0,
+        0,
+        0,
+        2,
+        u8::from(code >= code::SASL_MECHANISMS),
+        high,
+        low,
+    ]);
     Value::composite(code, fields).write(to);
     to.extend_from_slice(payload);
     let size = (to.len() - start) as u32;

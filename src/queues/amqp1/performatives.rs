@@ -68,7 +68,10 @@ impl Terminus {
     }
 
     pub fn is_durable(&self) -> bool {
-        self.0.get(source::DURABLE).as_integer().is_some_and(|durability| durability > 0)
+        self.0
+            .get(source::DURABLE)
+            .as_integer()
+            .is_some_and(|durability| durability > 0)
     }
 
     pub fn is_dynamic(&self) -> bool {
@@ -86,7 +89,14 @@ impl Terminus {
     }
 
     pub fn set_filters(&mut self, filters: Vec<(Value, Value)>) {
-        self.0.set(source::FILTER, if filters.is_empty() { Value::Null } else { Value::Map(filters) });
+        self.0.set(
+            source::FILTER,
+            if filters.is_empty() {
+                Value::Null
+            } else {
+                Value::Map(filters)
+            },
+        );
     }
 
     /// What becomes of a source's message that is settled without an outcome.
@@ -100,7 +110,11 @@ impl Terminus {
             code::TARGET => target::CAPABILITIES,
             _ => coordinator::CAPABILITIES,
         };
-        self.0.get(index).multiple().iter().any(|capability| capability.as_str() == Some(name))
+        self.0
+            .get(index)
+            .multiple()
+            .iter()
+            .any(|capability| capability.as_str() == Some(name))
     }
 }
 
@@ -128,16 +142,20 @@ pub struct State {
 
 impl State {
     pub fn of(value: Value) -> Result<Self, Error> {
-        let Some(mut fields) = Fields::of(value)? else { return Ok(Self::default()) };
+        let Some(mut fields) = Fields::of(value)? else {
+            return Ok(Self::default());
+        };
         let outcome = match fields.code {
             code::RECEIVED => None,
             code::ACCEPTED => Some(Outcome::Accepted),
             code::REJECTED => {
                 let error = Fields::of(fields.take(rejected::ERROR))?;
-                let text = error.as_ref().and_then(|error| error.get(error::DESCRIPTION).as_str());
-                Some(Outcome::Rejected(
-                    text.map(|it| it[..it.floor_char_boundary(DESCRIPTION_BYTES_MAX)].into()),
-                ))
+                let text = error
+                    .as_ref()
+                    .and_then(|error| error.get(error::DESCRIPTION).as_str());
+                Some(Outcome::Rejected(text.map(|it| {
+                    it[..it.floor_char_boundary(DESCRIPTION_BYTES_MAX)].into()
+                })))
             }
             code::RELEASED => Some(Outcome::Released),
             code::MODIFIED => Some(Outcome::Modified {
@@ -152,9 +170,16 @@ impl State {
                     outcome: Self::of(fields.take(transactional_state::OUTCOME))?.outcome,
                 });
             }
-            other => return Err(Condition::DECODE_ERROR.because(format!("{other:#x} is no delivery state"))),
+            other => {
+                return Err(
+                    Condition::DECODE_ERROR.because(format!("{other:#x} is no delivery state"))
+                );
+            }
         };
-        Ok(Self { transaction: None, outcome })
+        Ok(Self {
+            transaction: None,
+            outcome,
+        })
     }
 }
 

@@ -97,7 +97,9 @@ impl Sections {
                 false => section > last,
             };
             if !is_in_order || !(code::HEADER..=code::FOOTER).contains(&section) {
-                return Err(broken("a message has an unknown section, or its sections are out of order"));
+                return Err(broken(
+                    "a message has an unknown section, or its sections are out of order",
+                ));
             }
             last = section;
             if section >= code::PROPERTIES {
@@ -129,10 +131,17 @@ impl Sections {
             return Err(broken("a data section must be a binary"));
         }
         if self.parts.len() == Self::PARTS_MAX {
-            return Err(broken(&format!("a body has more than {} sections", Self::PARTS_MAX)));
+            return Err(broken(&format!(
+                "a body has more than {} sections",
+                Self::PARTS_MAX
+            )));
         }
         self.body = self.body.start.min(start)..reader.position();
-        self.parts.push(Part { code: section, format, content: content..reader.position() });
+        self.parts.push(Part {
+            code: section,
+            format,
+            content: content..reader.position(),
+        });
         Ok(())
     }
 }
@@ -144,7 +153,9 @@ fn list(section: u64, value: Value) -> Result<Fields, Error> {
 fn map(value: Value) -> Result<Value, Error> {
     match value {
         Value::Null | Value::Map(_) => Ok(value),
-        _ => Err(broken("annotations and application properties must be maps")),
+        _ => Err(broken(
+            "annotations and application properties must be maps",
+        )),
     }
 }
 

@@ -16,8 +16,12 @@ pub fn value_in(message: &Message) -> Option<Value> {
             return Some(activemq::of_item(&items));
         }
         // What JMS has no form for is stored as the bytes of the whole message.
-        Some(b"bytes") => stored::restore(message).filter(|all| all.payload.len() == message.body.len())?,
-        _ if message.properties.kind.as_ref()? == ENCODED => Sections::read(message.body.clone()).ok()?,
+        Some(b"bytes") => {
+            stored::restore(message).filter(|all| all.payload.len() == message.body.len())?
+        }
+        _ if message.properties.kind.as_ref()? == ENCODED => {
+            Sections::read(message.body.clone()).ok()?
+        }
         _ => return None,
     };
     match &sections.parts[..] {

@@ -39,14 +39,24 @@ pub fn keep(message: &mut Message, payload: &Bytes, cuts: &[Range<usize>]) {
     match cuts {
         [] => {}
         [one] => message.body = payload.slice(one.clone()),
-        _ => message.body = Vec::from_iter(cuts.iter().map(|cut| &payload[cut.clone()])).concat().into(),
+        _ => {
+            message.body = Vec::from_iter(cuts.iter().map(|cut| &payload[cut.clone()]))
+                .concat()
+                .into()
+        }
     }
-    message.properties.headers.get_or_insert_default().set(SECTIONS, Value::Binary(kept.into()));
+    message
+        .properties
+        .headers
+        .get_or_insert_default()
+        .set(SECTIONS, Value::Binary(kept.into()));
 }
 
 /// The message as its client has sent it. `None` if it has no such header, or one that does not fit its body.
 pub fn restore(message: &Message) -> Option<Sections> {
-    let Value::Binary(kept) = message.properties.headers.as_ref()?.get(SECTIONS)? else { return None };
+    let Value::Binary(kept) = message.properties.headers.as_ref()?.get(SECTIONS)? else {
+        return None;
+    };
     let mut kept = kept.strip_prefix(&[VERSION])?;
     let count = kept.try_get_u32().ok()? as usize;
     let (mut cuts, mut rest) = kept.split_at_checked(count.checked_mul(8)?)?;
@@ -58,5 +68,7 @@ pub fn restore(message: &Message) -> Option<Sections> {
         payload.extend_from_slice(body.split_off(..length)?);
     }
     payload.extend_from_slice(rest);
-    Sections::read(payload.into()).ok().filter(|_| body.is_empty())
+    Sections::read(payload.into())
+        .ok()
+        .filter(|_| body.is_empty())
 }

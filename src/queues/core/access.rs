@@ -37,26 +37,50 @@ pub struct User {
 impl User {
     /// A user with this password.
     pub fn new(password: &[u8], salt: [u8; 4], tags: Vec<String>) -> Self {
-        Self { password_hash: Hashing::Sha256.hash(&salt, password), hashing: Hashing::Sha256, tags }
+        Self {
+            password_hash: Hashing::Sha256.hash(&salt, password),
+            hashing: Hashing::Sha256,
+            tags,
+        }
     }
 
     /// A user with a hash of RabbitMQ's. Without an algorithm, the hash's length tells it. If the hash can't be used, the user
     /// can't log in, and the second value says why.
-    pub fn with_hash(algorithm: Option<&str>, hash: Vec<u8>, tags: Vec<String>) -> (Self, Option<String>) {
-        let is_meant =
-            |(name, bytes): &(&str, usize)| algorithm.map_or(*bytes == hash.len(), |own| own == *name);
-        let known =
-            [MD5, SHA256, SHA512].into_iter().find(is_meant).or(algorithm.is_none().then_some(SHA256));
-        let hashing = if known == Some(SHA512) { Hashing::Sha512 } else { Hashing::Sha256 };
+    pub fn with_hash(
+        algorithm: Option<&str>,
+        hash: Vec<u8>,
+        tags: Vec<String>,
+    ) -> (Self, Option<String>) {
+        let is_meant = |(name, bytes): &(&str, usize)| {
+            algorithm.map_or(*bytes == hash.len(), |own| own == *name)
+        };
+        let known = [MD5, SHA256, SHA512]
+            .into_iter()
+            .find(is_meant)
+            .or(algorithm.is_none().then_some(SHA256));
+        let hashing = if known == Some(SHA512) {
+            Hashing::Sha512
+        } else {
+            Hashing::Sha256
+        };
         let fault = match known {
             _ if hash.is_empty() => None,
-            None => {
-                Some(format!("tabmq does not know the hashing algorithm '{:.255}'", algorithm.unwrap_or("")))
-            }
-            Some((name, bytes)) => (hash.len() != bytes)
-                .then(|| format!("the password hash has {} bytes, but {name} makes {bytes}", hash.len())),
+            None => Some(format!(
+                "tabmq does not know the hashing algorithm '{:.255}'",
+                algorithm.unwrap_or("")
+            )),
+            Some((name, bytes)) => (hash.len() != bytes).then(|| {
+                format!(
+                    "the password hash has {} bytes, but {name} makes {bytes}",
+                    hash.len()
+                )
+            }),
         };
-        let mut user = Self { password_hash: hash, hashing, tags };
+        let mut user = Self {
+            password_hash: hash,
+            hashing,
+            tags,
+        };
         // An unusable hash is kept for exports, unless it would then count as one of another algorithm.
         if known.is_none_or(|(name, _)| name != user.algorithm()) {
             user.password_hash.clear();
@@ -75,7 +99,9 @@ impl User {
 
     /// True if this is the user's password.
     pub fn has_password(&self, password: &[u8]) -> bool {
-        let Some(salt) = self.password_hash.get(..SALT_BYTES) else { return false };
+        let Some(salt) = self.password_hash.get(..SALT_BYTES) else {
+            return false;
+        };
         if self.algorithm() == MD5.0 {
             return password_hash::<Md5>(salt, password) == self.password_hash;
         }
@@ -103,7 +129,12 @@ impl PortUsers {
 
 /// For protocols that check no permissions: a port with an empty list of users admits the journal's administrators, who
 /// could give themselves any permission. As on all ports with users, guest needs another password than guest.
-pub fn admits_administrator(port: &PortUsers, queues: &Queues, user: &str, password: &[u8]) -> bool {
+pub fn admits_administrator(
+    port: &PortUsers,
+    queues: &Queues,
+    user: &str,
+    password: &[u8],
+) -> bool {
     let is_administrator =
         |it: &User| it.has_password(password) && it.tags.iter().any(|tag| tag == "administrator");
     port.0.is_empty()
@@ -146,7 +177,8 @@ pub struct Permission([Pattern; 3]);
 impl Permission {
     /// Compiles the three expressions.
     pub fn new(configure: &str, write: &str, read: &str) -> Result<Self, Error> {
-        let compile = |text| Pattern::new(text).map_err(|why| ErrorKind::PreconditionFailed.because(why));
+        let compile =
+            |text| Pattern::new(text).map_err(|why| ErrorKind::PreconditionFailed.because(why));
         Ok(Self([compile(configure)?, compile(write)?, compile(read)?]))
     }
 
@@ -162,7 +194,9 @@ impl Permission {
             // Checked at each publish.
             ".*" => true,
             "" => false,
-            _ => self.0[access as usize].matches(if name.is_empty() { "amq.default" } else { name }),
+            _ => {
+                self.0[access as usize].matches(if name.is_empty() { "amq.default" } else { name })
+            }
         }
     }
 }
@@ -185,7 +219,10 @@ mod tests {
     #[test]
     fn a_password_is_hashed_as_in_rabbitmqs_manual() {
         let user = User::new(b"test12", [0x90, 0x8d, 0xc6, 0x0a], Vec::new());
-        assert_eq!(user.password_hash[..8], [0x90, 0x8d, 0xc6, 0x0a, 0xa5, 0xb9, 0x24, 0xb3]);
+        assert_eq!(
+            user.password_hash[..8],
+            [0x90, 0x8d, 0xc6, 0x0a, 0xa5, 0xb9, 0x24, 0xb3]
+        );
         assert!(user.has_password(b"test12") && !user.has_password(b"test13"));
         assert!(!User::default().has_password(b""));
     }
@@ -193,12 +230,22 @@ mod tests {
     #[test]
     fn a_hash_logs_in_only_with_its_own_algorithm() {
         let md5 = [&b"salt"[..], &<Md5 as sha2::Digest>::digest(b"saltsecret")].concat();
-        let [sha256, sha512] = [Hashing::Sha256, Hashing::Sha512].map(|it| it.hash(b"salt", b"secret"));
+        let [sha256, sha512] =
+            [Hashing::Sha256, Hashing::Sha512].map(|it| it.hash(b"salt", b"secret"));
         for (own, hash) in [(MD5.0, md5), (SHA256.0, sha256), (SHA512.0, sha512)] {
-            for algorithm in [None, Some(MD5.0), Some(SHA256.0), Some(SHA512.0), Some("bcrypt")] {
+            for algorithm in [
+                None,
+                Some(MD5.0),
+                Some(SHA256.0),
+                Some(SHA512.0),
+                Some("bcrypt"),
+            ] {
                 let (user, fault) = User::with_hash(algorithm, hash.clone(), Vec::new());
                 let is_usable = algorithm.is_none_or(|name| name == own);
-                assert_eq!((user.has_password(b"secret"), fault.is_none()), (is_usable, is_usable));
+                assert_eq!(
+                    (user.has_password(b"secret"), fault.is_none()),
+                    (is_usable, is_usable)
+                );
                 assert!(!user.has_password(b"other") && (!is_usable || user.algorithm() == own));
             }
         }
@@ -207,14 +254,18 @@ mod tests {
     #[test]
     fn a_permission_denies_at_the_step_limit() {
         let permission = Permission::new("", "", r"^(?!(a|a)*\1b)").unwrap();
-        assert!(permission.allows(Access::Read, "aaaa") && !permission.allows(Access::Read, &"a".repeat(40)));
+        assert!(
+            permission.allows(Access::Read, "aaaa")
+                && !permission.allows(Access::Read, &"a".repeat(40))
+        );
     }
 
     #[test]
     fn each_right_has_its_own_names() {
         let permission = Permission::new("", r"^amq\.default$", ".*").unwrap();
-        let rights =
-            |name| [Access::Configure, Access::Write, Access::Read].map(|it| permission.allows(it, name));
+        let rights = |name| {
+            [Access::Configure, Access::Write, Access::Read].map(|it| permission.allows(it, name))
+        };
         assert_eq!(rights(""), [false, true, true]);
         assert_eq!(rights("orders"), [false, false, true]);
     }

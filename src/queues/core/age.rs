@@ -16,5 +16,7 @@ pub(crate) fn parse(text: &str) -> Option<Duration> {
         _ => return None,
     };
     let number: u64 = number.parse().ok().filter(|number| *number > 0)?;
-    Some(Duration::from_millis(number.saturating_mul(seconds * 1000).min(i64::MAX as u64)))
+    Some(Duration::from_millis(
+        number.saturating_mul(seconds * 1000).min(i64::MAX as u64),
+    ))
 }

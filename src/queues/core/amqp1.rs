@@ -15,7 +15,11 @@ pub const TYPED: &str = "x-tabmq-amqp-1.0:";
 pub const ENCODED: &str = "amqp-1.0";
 
 /// The three ways to write the descriptor of a value section.
-const VALUE: [&[u8]; 3] = [b"\0\x53\x77", b"\0\x80\0\0\0\0\0\0\0\x77", b"\0\xa3\x11amqp:amqp-value:*"];
+const VALUE: [&[u8]; 3] = [
+    b"\0\x53\x77",
+    b"\0\x80\0\0\0\0\0\0\0\x77",
+    b"\0\xa3\x11amqp:amqp-value:*",
+];
 
 /// What a client has said of a link, for the management API.
 #[derive(Debug, Clone)]
@@ -37,9 +41,14 @@ pub struct LinkDescription {
 /// The name that a client has given its connection, or else its container id, unless a library has generated that as a UUID.
 pub fn given_name(client: &Client) -> Option<&str> {
     let text = |name| client.properties.get(name).and_then(Value::as_str);
-    let is_uuid =
-        |id: &str| id.len() >= 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-');
-    text("connection_name").or_else(|| text("container_id").filter(|id| !id.is_empty() && !is_uuid(id)))
+    let is_uuid = |id: &str| {
+        id.len() >= 32
+            && id
+                .bytes()
+                .all(|byte| byte.is_ascii_hexdigit() || byte == b'-')
+    };
+    text("connection_name")
+        .or_else(|| text("container_id").filter(|id| !id.is_empty() && !is_uuid(id)))
 }
 
 /// True for the names of the reserved headers.
@@ -49,12 +58,19 @@ pub fn is_hidden(name: &[u8]) -> bool {
 
 /// True if these properties have any reserved header.
 pub fn has_hidden(properties: &Properties) -> bool {
-    properties.headers.iter().flat_map(|headers| &headers.0).any(|(name, _)| is_hidden(name))
+    properties
+        .headers
+        .iter()
+        .flat_map(|headers| &headers.0)
+        .any(|(name, _)| is_hidden(name))
 }
 
 /// True if these properties have the header `SECTIONS`.
 pub fn has_sections(properties: &Properties) -> bool {
-    properties.headers.as_ref().is_some_and(|headers| headers.get(SECTIONS).is_some())
+    properties
+        .headers
+        .as_ref()
+        .is_some_and(|headers| headers.get(SECTIONS).is_some())
 }
 
 /// Removes the reserved headers, and the table if it had no other.
@@ -69,7 +85,12 @@ pub fn drop_sections(properties: &mut Properties) {
 
 /// About how many bytes a client of AMQP 1.0 has sent beside the body. 0 for other messages.
 pub(crate) fn bytes_outside_body(message: &Message) -> usize {
-    match message.properties.headers.as_ref().and_then(|headers| headers.get(SECTIONS)) {
+    match message
+        .properties
+        .headers
+        .as_ref()
+        .and_then(|headers| headers.get(SECTIONS))
+    {
         Some(Value::Binary(kept)) => kept.len(),
         _ => 0,
     }
@@ -78,20 +99,33 @@ pub(crate) fn bytes_outside_body(message: &Message) -> usize {
 /// Where the content is in a body that is an encoded string or binary, and true for a binary. If the body was cut, the content ends
 /// beyond it.
 pub fn bytes_in(message: &Message) -> Option<(Range<usize>, bool)> {
-    message.properties.kind.as_ref().filter(|kind| *kind == ENCODED)?;
-    let value = VALUE.iter().find_map(|descriptor| message.body.strip_prefix(*descriptor))?;
+    message
+        .properties
+        .kind
+        .as_ref()
+        .filter(|kind| *kind == ENCODED)?;
+    let value = VALUE
+        .iter()
+        .find_map(|descriptor| message.body.strip_prefix(*descriptor))?;
     let (length, text) = match *value {
         [0xa0 | 0xa1, length, ref text @ ..] => (length.into(), text),
-        [0xb0 | 0xb1, a, b, c, d, ref text @ ..] => (u32::from_be_bytes([a, b, c, d]) as usize, text),
+        [0xb0 | 0xb1, a, b, c, d, ref text @ ..] => {
+            (u32::from_be_bytes([a, b, c, d]) as usize, text)
+        }
         _ => return None,
     };
     let start = message.body.len() - text.len();
-    Some((start..start.checked_add(length)?, matches!(value[0], 0xa0 | 0xb0)))
+    Some((
+        start..start.checked_add(length)?,
+        matches!(value[0], 0xa0 | 0xb0),
+    ))
 }
 
 /// A body as the page shows it: the content of an encoded string or binary, and else all of it.
 pub fn shown_body(message: &Message) -> &[u8] {
-    bytes_in(message).and_then(|(text, _)| message.body.get(text)).unwrap_or(&message.body)
+    bytes_in(message)
+        .and_then(|(text, _)| message.body.get(text))
+        .unwrap_or(&message.body)
 }
 
 #[cfg(test)]
@@ -101,7 +135,12 @@ mod tests {
     #[test]
     fn a_container_id_names_a_client_unless_it_is_only_a_uuid() {
         let named = "shop-0b5c3a52-9d1e-4c7f-8a60-3f2e1d4c5b6a";
-        for (id, name) in [(named, Some(named)), (&named[5..], None), ("cafe", Some("cafe")), ("", None)] {
+        for (id, name) in [
+            (named, Some(named)),
+            (&named[5..], None),
+            ("cafe", Some("cafe")),
+            ("", None),
+        ] {
             let mut client = Client::default();
             client.properties.set("container_id", Value::text(id));
             assert_eq!(given_name(&client), name);

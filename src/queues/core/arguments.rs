@@ -53,7 +53,11 @@ impl QueueType {
                 Some("classic" | "undefined") => Ok(Self::Classic),
                 Some("quorum") => Ok(Self::Quorum),
                 Some("stream") => Ok(Self::Stream),
-                _ => Err(invalid("x-queue-type", queue, &format!("\"unsupported queue type '{value}'\""))),
+                _ => Err(invalid(
+                    "x-queue-type",
+                    queue,
+                    &format!("\"unsupported queue type '{value}'\""),
+                )),
             },
             Some(other) => Err(invalid("x-queue-type", queue, &unacceptable(other))),
         }
@@ -105,9 +109,16 @@ pub(crate) const OF_QUEUES: &[Row] = &[
     (
         "x-overflow",
         QUEUES,
-        Rule::Word(&["drop-head", "reject-publish", "reject-publish-dlx"], "invalid_overflow"),
+        Rule::Word(
+            &["drop-head", "reject-publish", "reject-publish-dlx"],
+            "invalid_overflow",
+        ),
     ),
-    ("x-queue-mode", CLASSIC, Rule::Word(&["default", "lazy"], "\"unsupported queue mode '{}'\"")),
+    (
+        "x-queue-mode",
+        CLASSIC,
+        Rule::Word(&["default", "lazy"], "\"unsupported queue mode '{}'\""),
+    ),
     ("x-queue-version", CLASSIC, Rule::Count(1, 2)),
     ("x-single-active-consumer", QUEUES, Rule::Bool),
     ("x-quorum-initial-group-size", QUORUM, SIZE),
@@ -120,7 +131,13 @@ pub(crate) const OF_QUEUES: &[Row] = &[
         "x-queue-leader-locator",
         ALL,
         Rule::Word(
-            &["client-local", "balanced", "random", "least-leaders", "min-masters"],
+            &[
+                "client-local",
+                "balanced",
+                "random",
+                "least-leaders",
+                "min-masters",
+            ],
             "invalid_queue_locator_arg",
         ),
     ),
@@ -135,10 +152,19 @@ pub(crate) const OF_CONSUMERS: &[Row] = &[
 ];
 
 /// Checks the arguments that `rows` has. Others are ignored.
-pub(crate) fn check(rows: &[Row], queue: Resource, kind: QueueType, arguments: &Table) -> Result<(), Error> {
-    let given = || rows.iter().filter_map(|row| Some((row, arguments.get(row.0)?)));
+pub(crate) fn check(
+    rows: &[Row],
+    queue: Resource,
+    kind: QueueType,
+    arguments: &Table,
+) -> Result<(), Error> {
+    let given = || {
+        rows.iter()
+            .filter_map(|row| Some((row, arguments.get(row.0)?)))
+    };
     for ((name, _, rule), value) in given().filter(|((_, types, _), _)| types[kind as usize]) {
-        rule.check(value).map_err(|why| invalid(name, queue, &why))?;
+        rule.check(value)
+            .map_err(|why| invalid(name, queue, &why))?;
     }
     match given().find(|((_, types, _), _)| !types[kind as usize]) {
         Some(((name, ..), _)) => Err(ErrorKind::PreconditionFailed.because(format!(
@@ -151,8 +177,11 @@ pub(crate) fn check(rows: &[Row], queue: Resource, kind: QueueType, arguments: &
 
 impl Rule {
     fn check(self, value: &Value) -> Result<(), String> {
-        let integer =
-            || value.as_integer().ok_or_else(|| format!("\"expected integer, got {}\"", value.type_name()));
+        let integer = || {
+            value
+                .as_integer()
+                .ok_or_else(|| format!("\"expected integer, got {}\"", value.type_name()))
+        };
         let within = |least, most, above: &str| match integer()? {
             n if n < 0 => Err(format!("{{value_negative,{n}}}")),
             n if n < least => Err("{value_zero,0}".to_owned()),
@@ -197,10 +226,15 @@ pub(crate) fn exchange_name<'a>(
     arguments: &'a Table,
 ) -> Result<Option<&'a str>, Error> {
     let refuse = |value: &Value| {
-        ErrorKind::PreconditionFailed
-            .because(format!("invalid type '{}' for arg '{name}' in {resource}", value.type_name()))
+        ErrorKind::PreconditionFailed.because(format!(
+            "invalid type '{}' for arg '{name}' in {resource}",
+            value.type_name()
+        ))
     };
-    arguments.get(name).map(|value| value.as_str().ok_or_else(|| refuse(value))).transpose()
+    arguments
+        .get(name)
+        .map(|value| value.as_str().ok_or_else(|| refuse(value)))
+        .transpose()
 }
 
 pub(crate) fn invalid(name: &str, resource: Resource, why: &str) -> Error {
@@ -221,7 +255,12 @@ pub(crate) fn same<T: PartialEq + fmt::Display>(
     if current == received {
         Ok(())
     } else {
-        Err(differs(name, resource, &format!("'{current}'"), &format!("'{received}'")))
+        Err(differs(
+            name,
+            resource,
+            &format!("'{current}'"),
+            &format!("'{received}'"),
+        ))
     }
 }
 
@@ -233,15 +272,19 @@ pub(crate) fn same_argument(
     received: &Table,
 ) -> Result<(), Error> {
     let typed = |value: Option<&Value>| {
-        value
-            .map_or("none".to_owned(), |value| format!("the value '{value}' of type '{}'", value.type_name()))
+        value.map_or("none".to_owned(), |value| {
+            format!("the value '{value}' of type '{}'", value.type_name())
+        })
     };
     match (current.get(name), received.get(name)) {
         (None, None) => Ok(()),
         (Some(current), Some(received)) if current.is_equivalent(received) => Ok(()),
-        (Some(current), Some(received)) => {
-            Err(differs(name, resource, &format!("'{current}'"), &format!("'{received}'")))
-        }
+        (Some(current), Some(received)) => Err(differs(
+            name,
+            resource,
+            &format!("'{current}'"),
+            &format!("'{received}'"),
+        )),
         (current, received) => Err(differs(name, resource, &typed(current), &typed(received))),
     }
 }

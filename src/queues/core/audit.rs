@@ -45,20 +45,35 @@ pub(crate) struct Row {
 }
 
 const fn works(place: Place, names: &'static str, effect: &'static str) -> Row {
-    Row { place, names, effect: Some(effect), warning: None }
+    Row {
+        place,
+        names,
+        effect: Some(effect),
+        warning: None,
+    }
 }
 
 const fn ignored(place: Place, names: &'static str, warning: &'static str) -> Row {
-    Row { place, names, effect: None, warning: Some(warning) }
+    Row {
+        place,
+        names,
+        effect: None,
+        warning: Some(warning),
+    }
 }
 
 impl Row {
     const fn unless(self, warning: &'static str) -> Self {
-        Self { warning: Some(warning), ..self }
+        Self {
+            warning: Some(warning),
+            ..self
+        }
     }
 
     pub fn find(place: Place, name: &str) -> Option<&'static Self> {
-        SETTINGS.iter().find(|row| row.place == place && row.names.split(' ').any(|own| own == name))
+        SETTINGS
+            .iter()
+            .find(|row| row.place == place && row.names.split(' ').any(|own| own == name))
     }
 }
 
@@ -183,18 +198,32 @@ mod tests {
     fn line(row: &Row) -> String {
         let (place, names) = (listed(row.place).1, row.names.replace(' ', "`, `"));
         let warning = row.warning.map_or(String::new(), |text| format!("{text} "));
-        format!("| {place} | `{names}` | {} | {warning}|\n", row.effect.unwrap_or("None."))
+        format!(
+            "| {place} | `{names}` | {} | {warning}|\n",
+            row.effect.unwrap_or("None.")
+        )
     }
 
     #[test]
     fn the_docs_have_the_table() {
         for title in ["AMQP", "Definitions", "STOMP", "OpenWire"] {
-            let path = format!("{}/../../../docs/reference/settings.md", env!("CARGO_MANIFEST_DIR"));
+            let path = format!(
+                "{}/../../../docs/reference/settings.md",
+                env!("CARGO_MANIFEST_DIR")
+            );
             let text = std::fs::read_to_string(&path).unwrap();
             let section = text.find(&format!("\n## {title}\n")).unwrap();
-            let (before, rest) = text.split_at(section + text[section..].find(HEAD).unwrap() + HEAD.len());
-            let shown: String = rest.split_inclusive('\n').take_while(|line| line.starts_with('|')).collect();
-            let rows: String = SETTINGS.iter().filter(|row| listed(row.place).0 == title).map(line).collect();
+            let (before, rest) =
+                text.split_at(section + text[section..].find(HEAD).unwrap() + HEAD.len());
+            let shown: String = rest
+                .split_inclusive('\n')
+                .take_while(|line| line.starts_with('|'))
+                .collect();
+            let rows: String = SETTINGS
+                .iter()
+                .filter(|row| listed(row.place).0 == title)
+                .map(line)
+                .collect();
             if std::env::var_os("UPDATE_DOCS").is_some() {
                 std::fs::write(path, [before, &rows, &rest[shown.len()..]].concat()).unwrap();
             } else {
@@ -206,7 +235,8 @@ mod tests {
     #[test]
     fn every_argument_that_is_validated_is_in_the_table() {
         for (place, rows) in [(Queue, OF_QUEUES), (Consumer, OF_CONSUMERS)] {
-            rows.iter().for_each(|(name, ..)| assert!(Row::find(place, name).is_some(), "{name}"));
+            rows.iter()
+                .for_each(|(name, ..)| assert!(Row::find(place, name).is_some(), "{name}"));
         }
     }
 }

@@ -53,7 +53,8 @@ impl DeadLetters {
 
     pub fn push(&mut self, entry: Entry, reason: DeathReason, now: Instant) {
         // As the journal has it: an expiry is not stored, because it follows from the deadline.
-        let death = matches!(reason, DeathReason::Rejected | DeathReason::DeliveryLimit).then_some(reason);
+        let death =
+            matches!(reason, DeathReason::Rejected | DeathReason::DeliveryLimit).then_some(reason);
         self.entries.insert(Entry { death, ..entry });
         self.bytes += u64::from(entry.body_bytes);
         self.backlog.push_back((entry.message, reason, now));

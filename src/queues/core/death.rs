@@ -35,7 +35,11 @@ pub fn dead_letter(message: &Message, death: Death) -> Message {
 }
 
 /// The dead letter that a message becomes.
-pub(crate) fn dead_letter_under(version: RabbitMqVersion, message: &Message, death: Death) -> Message {
+pub(crate) fn dead_letter_under(
+    version: RabbitMqVersion,
+    message: &Message,
+    death: Death,
+) -> Message {
     let mut properties = message.properties.clone();
     let expiration = properties.expiration.take();
     let headers = properties.headers.get_or_insert_default();
@@ -50,12 +54,17 @@ pub(crate) fn dead_letter_under(version: RabbitMqVersion, message: &Message, dea
     } else {
         Vec::new()
     };
-    let same =
-        deaths.iter().position(|one| one.get("queue") == Some(&queue) && one.get("reason") == Some(&reason));
+    let same = deaths
+        .iter()
+        .position(|one| one.get("queue") == Some(&queue) && one.get("reason") == Some(&reason));
     let mut latest = same.map(|at| deaths.remove(at)).unwrap_or_else(|| {
         let mut keys = vec![Value::Text(message.routing_key.clone())];
         if let Some(Value::Array(more)) = headers.get("CC") {
-            keys.extend(more.iter().filter(|key| matches!(key, Value::Text(_))).cloned());
+            keys.extend(
+                more.iter()
+                    .filter(|key| matches!(key, Value::Text(_)))
+                    .cloned(),
+            );
         }
         let fields = [
             ("count", Value::I64(0)),
@@ -65,18 +74,43 @@ pub(crate) fn dead_letter_under(version: RabbitMqVersion, message: &Message, dea
             ("exchange", exchange.clone()),
             ("routing-keys", Value::Array(keys)),
         ];
-        expiration.map(|ms| ("original-expiration", Value::Text(ms))).into_iter().chain(fields).collect()
+        expiration
+            .map(|ms| ("original-expiration", Value::Text(ms)))
+            .into_iter()
+            .chain(fields)
+            .collect()
     });
     let count = latest.get("count").and_then(Value::as_integer).unwrap_or(0);
     latest.set("count", Value::I64(count.saturating_add(1)));
-    headers.set("x-death", Value::Array([latest].into_iter().chain(deaths).map(Value::Table).collect()));
-    for which in ["first", "last"].into_iter().skip(usize::from(death.has_died_before)) {
-        for (name, value) in [("exchange", &exchange), ("queue", &queue), ("reason", &reason)] {
+    headers.set(
+        "x-death",
+        Value::Array(
+            [latest]
+                .into_iter()
+                .chain(deaths)
+                .map(Value::Table)
+                .collect(),
+        ),
+    );
+    for which in ["first", "last"]
+        .into_iter()
+        .skip(usize::from(death.has_died_before))
+    {
+        for (name, value) in [
+            ("exchange", &exchange),
+            ("queue", &queue),
+            ("reason", &reason),
+        ] {
             headers.set(format!("x-{which}-death-{name}"), value.clone());
         }
     }
     let routing_key = death.key.unwrap_or_else(|| message.routing_key.clone());
-    Message { exchange: death.exchange, routing_key, properties, body: message.body.clone() }
+    Message {
+        exchange: death.exchange,
+        routing_key,
+        properties,
+        body: message.body.clone(),
+    }
 }
 
 /// True if a dead letter has died in this queue, and no consumer has rejected it then or since.
@@ -92,7 +126,8 @@ pub(crate) fn unrejected_deaths(dead_letter: &Message) -> impl Iterator<Item = &
 
 /// RabbitMQ 3.13 forgets the deaths of a published message that lack a field, or whose time is no number.
 fn is_whole(death: &Table) -> bool {
-    let is_time = |value: &Value| matches!(value, Value::Timestamp(_)) || value.as_integer().is_some();
+    let is_time =
+        |value: &Value| matches!(value, Value::Timestamp(_)) || value.as_integer().is_some();
     death.get("time").is_some_and(is_time)
         && ["count", "reason", "queue", "exchange", "routing-keys"]
             .iter()
@@ -109,7 +144,13 @@ fn deaths(headers: &Table) -> impl Iterator<Item = &Table> {
         Some(Value::Array(all)) => all.as_slice(),
         _ => &[],
     };
-    all.iter().filter_map(|death| if let Value::Table(death) = death { Some(death) } else { None })
+    all.iter().filter_map(|death| {
+        if let Value::Table(death) = death {
+            Some(death)
+        } else {
+            None
+        }
+    })
 }
 
 #[cfg(test)]
@@ -118,33 +159,62 @@ mod tests {
     use crate::DeathReason::{Expired, Rejected};
 
     fn after(path: &[(&str, DeathReason)], published: Message) -> Message {
-        path.iter().enumerate().fold(published, |message, (at, &(queue, reason))| {
-            let (time, exchange) = (Instant(0), "dead".into());
-            dead_letter(&message, Death { queue, reason, time, exchange, key: None, has_died_before: at > 0 })
-        })
+        path.iter()
+            .enumerate()
+            .fold(published, |message, (at, &(queue, reason))| {
+                let (time, exchange) = (Instant(0), "dead".into());
+                dead_letter(
+                    &message,
+                    Death {
+                        queue,
+                        reason,
+                        time,
+                        exchange,
+                        key: None,
+                        has_died_before: at > 0,
+                    },
+                )
+            })
     }
 
     fn counts(message: &Message) -> Vec<String> {
         let line = |death: &Table| {
-            ["queue", "reason", "count"].map(|name| death.get(name).unwrap().to_string()).join(" ")
+            ["queue", "reason", "count"]
+                .map(|name| death.get(name).unwrap().to_string())
+                .join(" ")
         };
-        deaths(message.properties.headers.as_ref().unwrap()).map(line).collect()
+        deaths(message.properties.headers.as_ref().unwrap())
+            .map(line)
+            .collect()
     }
 
     #[test]
     fn deaths_are_counted_by_queue_and_reason_until_a_client_publishes_the_message() {
-        let message = after(&[("work", Rejected), ("wait", Expired), ("work", Rejected)], Message::default());
+        let message = after(
+            &[("work", Rejected), ("wait", Expired), ("work", Rejected)],
+            Message::default(),
+        );
         assert_eq!(counts(&message), ["work rejected 2", "wait expired 1"]);
-        assert_eq!(counts(&after(&[("work", Rejected)], message)), ["work rejected 1"]);
+        assert_eq!(
+            counts(&after(&[("work", Rejected)], message)),
+            ["work rejected 1"]
+        );
     }
 
     #[test]
     fn only_version_3_forgets_a_death_that_lacks_fields() {
-        let partial =
-            [("queue", Value::text("work")), ("reason", Value::text("rejected")), ("count", Value::I64(5))];
+        let partial = [
+            ("queue", Value::text("work")),
+            ("reason", Value::text("rejected")),
+            ("count", Value::I64(5)),
+        ];
         let mut message = Message::default();
         let x_death = Value::Array(vec![Value::Table(partial.into_iter().collect())]);
-        message.properties.headers.get_or_insert_default().set("x-death", x_death);
+        message
+            .properties
+            .headers
+            .get_or_insert_default()
+            .set("x-death", x_death);
 
         let death = Death {
             queue: "work",
@@ -154,8 +224,14 @@ mod tests {
             key: None,
             has_died_before: true,
         };
-        assert_eq!(counts(&dead_letter(&message, death.clone())), ["work rejected 6"]);
-        assert_eq!(counts(&dead_letter_under(RabbitMqVersion::V3_13, &message, death)), ["work rejected 1"]);
+        assert_eq!(
+            counts(&dead_letter(&message, death.clone())),
+            ["work rejected 6"]
+        );
+        assert_eq!(
+            counts(&dead_letter_under(RabbitMqVersion::V3_13, &message, death)),
+            ["work rejected 1"]
+        );
     }
 
     #[test]
@@ -167,7 +243,11 @@ mod tests {
             (&[("b", Rejected), ("a", Expired)], true),
             (&[("b", Expired)], false),
         ] {
-            assert_eq!(is_cycle(&after(path, Message::default()), "a"), expected, "{path:?}");
+            assert_eq!(
+                is_cycle(&after(path, Message::default()), "a"),
+                expected,
+                "{path:?}"
+            );
         }
     }
 }

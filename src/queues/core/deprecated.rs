@@ -8,7 +8,11 @@ const KIND: &str = "deprecated features";
 
 /// Call it after a client has declared this queue.
 pub fn warn_of_transient_queue(queues: &mut Queues, session: SessionId, name: &str) {
-    let Some(vhost) = queues.sessions.get(&session).and_then(|it| queues.vhosts.get(&it.client.vhost)) else {
+    let Some(vhost) = queues
+        .sessions
+        .get(&session)
+        .and_then(|it| queues.vhosts.get(&it.client.vhost))
+    else {
         return;
     };
     // A direct reply queue is the server's own.
@@ -20,7 +24,9 @@ pub fn warn_of_transient_queue(queues: &mut Queues, session: SessionId, name: &s
             "{} is neither durable nor exclusive. By default, RabbitMQ 4.3 refuses all such queues.",
             queue.resource()
         );
-        queues.warnings.add(KIND, "transient_nonexcl_queues".into(), text);
+        queues
+            .warnings
+            .add(KIND, "transient_nonexcl_queues".into(), text);
     }
 }
 

@@ -53,13 +53,31 @@ impl Keyed for Entry {
 
     /// The last word is free. An entry with a `death` is about to leave, and has no words.
     fn to_words(&self) -> Option<Words> {
-        let Self { message, deadline, body_bytes, returns, group, level, death: None, .. } = *self else {
+        let Self {
+            message,
+            deadline,
+            body_bytes,
+            returns,
+            group,
+            level,
+            death: None,
+            ..
+        } = *self
+        else {
             return None;
         };
-        let flags = [self.is_jms, self.is_stored, self.is_redelivered, self.has_died, self.has_one_key];
+        let flags = [
+            self.is_jms,
+            self.is_stored,
+            self.is_redelivered,
+            self.has_died,
+            self.has_one_key,
+        ];
         let small = flags
             .iter()
-            .fold(u64::from(returns) << 8 | u64::from(level), |all, flag| all << 1 | u64::from(*flag));
+            .fold(u64::from(returns) << 8 | u64::from(level), |all, flag| {
+                all << 1 | u64::from(*flag)
+            });
         Some([message.0, deadline.0, body_bytes.into(), small, group, 0])
     }
 
@@ -103,7 +121,14 @@ mod tests {
                 death: None,
             };
             assert_eq!(entry.to_words().and_then(Entry::from_words), Some(entry));
-            assert_eq!(Entry { death: Some(DeathReason::Rejected), ..entry }.to_words(), None);
+            assert_eq!(
+                Entry {
+                    death: Some(DeathReason::Rejected),
+                    ..entry
+                }
+                .to_words(),
+                None
+            );
         }
     }
 }

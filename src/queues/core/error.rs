@@ -31,7 +31,10 @@ pub struct Error {
 impl ErrorKind {
     /// A refusal of this kind.
     pub fn because(self, text: impl Into<String>) -> Error {
-        Error { kind: self, text: text.into() }
+        Error {
+            kind: self,
+            text: text.into(),
+        }
     }
 }
 

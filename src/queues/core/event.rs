@@ -7,7 +7,11 @@ use crate::{ConnectionId, ConsumerId, MessageId, Name};
 
 /// One step of a message. A dead letter, or a delayed message that is due, is routed again, with a `cause`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[serde(tag = "type", rename_all = "camelCase", rename_all_fields = "camelCase")]
+#[serde(
+    tag = "type",
+    rename_all = "camelCase",
+    rename_all_fields = "camelCase"
+)]
 #[expect(missing_docs, reason = "the same few fields in each variant")]
 pub enum Event {
     /// A message was routed to `queues`, which may be none, through `exchanges`. `text` is the beginning of its body.
@@ -31,13 +35,31 @@ pub enum Event {
         redelivered: bool,
     },
     /// A message was acknowledged, or delivered without the need of that. A stream keeps it.
-    Acked { vhost: Name, queue: Name, message: MessageId },
+    Acked {
+        vhost: Name,
+        queue: Name,
+        message: MessageId,
+    },
     /// A delivered message is ready again.
-    Requeued { vhost: Name, queue: Name, message: MessageId },
+    Requeued {
+        vhost: Name,
+        queue: Name,
+        message: MessageId,
+    },
     /// A message has left its queue for the dead-letter exchange.
-    DeadLettered { vhost: Name, queue: Name, message: MessageId, reason: DeathReason },
+    DeadLettered {
+        vhost: Name,
+        queue: Name,
+        message: MessageId,
+        reason: DeathReason,
+    },
     /// A message has left its queue, or was not let in, and goes nowhere.
-    Dropped { vhost: Name, queue: Name, message: MessageId, reason: DropReason },
+    Dropped {
+        vhost: Name,
+        queue: Name,
+        message: MessageId,
+        reason: DropReason,
+    },
 }
 
 /// Why a message becomes a dead letter.

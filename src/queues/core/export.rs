@@ -58,7 +58,13 @@ struct Place {
 impl Default for Export {
     fn default() -> Self {
         Self {
-            queues: Queues::new(Instant(0), Options { seed: 0, cache_bytes: CACHE_BYTES }),
+            queues: Queues::new(
+                Instant(0),
+                Options {
+                    seed: 0,
+                    cache_bytes: CACHE_BYTES,
+                },
+            ),
             blocks: vec![0],
             file_bytes: 0,
             unwritten: Vec::new(),
@@ -74,7 +80,9 @@ impl Export {
             (Key::Content(id, piece), Some(value)) => self.write(id, piece, value),
             _ => self.blocks.len() - 1,
         };
-        self.queues.store.load(&mut self.queues.loading, block as i64, &record)
+        self.queues
+            .store
+            .load(&mut self.queues.loading, block as i64, &record)
     }
 
     /// Ends loading, and returns what was made in place of lost definitions.
@@ -82,7 +90,11 @@ impl Export {
         self.queues.loaded(Instant(0))?;
         for queue in self.queues.queues.values_mut() {
             for leaving in std::mem::take(&mut queue.leaving) {
-                queue.ready.insert(Entry { deadline: Instant(0), death: None, ..leaving.entry });
+                queue.ready.insert(Entry {
+                    deadline: Instant(0),
+                    death: None,
+                    ..leaving.entry
+                });
             }
         }
         Ok(self.queues.take_repairs())
@@ -105,18 +117,46 @@ impl Export {
 
     /// The id of the queue in which an exchange holds its delayed messages.
     pub fn delay_queue_id(&self, vhost: &str, exchange: &str) -> Option<u64> {
-        Some(self.queues.vhosts.get(vhost)?.exchanges.get(exchange)?.delayed?.0)
+        Some(
+            self.queues
+                .vhosts
+                .get(vhost)?
+                .exchanges
+                .get(exchange)?
+                .delayed?
+                .0,
+        )
     }
 
     /// The id of the topic that a queue with `x-kafka-topic` reads, or 0, and the next offset of its partitions.
     pub fn positions(&self, queue: u64) -> Option<(u128, Vec<(i32, i64)>)> {
-        let positions = &self.queues.queues.get(&QueueId(queue))?.source.as_ref()?.positions;
-        Some((positions.topic_id, positions.offsets.iter().map(|(index, at)| (*index, *at)).collect()))
+        let positions = &self
+            .queues
+            .queues
+            .get(&QueueId(queue))?
+            .source
+            .as_ref()?
+            .positions;
+        Some((
+            positions.topic_id,
+            positions
+                .offsets
+                .iter()
+                .map(|(index, at)| (*index, *at))
+                .collect(),
+        ))
     }
 
     /// A binding's place on the ring of a consistent-hash exchange.
     pub fn rank(&self, vhost: &str, source: &Name, binding: &Binding) -> Option<u64> {
-        self.queues.vhosts.get(vhost)?.exchanges.get(source)?.router.as_ref()?.rank(binding)
+        self.queues
+            .vhosts
+            .get(vhost)?
+            .exchanges
+            .get(source)?
+            .router
+            .as_ref()?
+            .rank(binding)
     }
 
     /// True if the journal has this message in this queue.
@@ -132,7 +172,12 @@ impl Export {
         for (piece, bytes) in (0..).zip(value.chunks(PIECE_BYTES)) {
             block = block.min(self.write(id, piece, bytes));
         }
-        let place = Place { id, deadline: deadline.unwrap_or(NEVER), block, bytes: value.len() as u32 };
+        let place = Place {
+            id,
+            deadline: deadline.unwrap_or(NEVER),
+            block,
+            bytes: value.len() as u32,
+        };
         self.added.insert((queue, id), place);
     }
 
@@ -143,21 +188,47 @@ impl Export {
         from: MessageId,
         read: &mut dyn FnMut(u64, usize) -> Bytes,
     ) -> Result<Vec<Waiting>, LoadError> {
-        let added = self.added.range((queue, from)..(queue + 1, MessageId(0))).take(STEP.0);
+        let added = self
+            .added
+            .range((queue, from)..(queue + 1, MessageId(0)))
+            .take(STEP.0);
         // `collect` would add a sort to the wasm.
         let mut places = BTreeMap::new();
         places.extend(added.map(|(_, place)| (place.id, *place)));
-        for level in self.queues.queues.get(&QueueId(queue)).iter().flat_map(|queue| queue.ready.levels()) {
-            for Entry { message: id, deadline, .. } in level.iter_from(from.0).take(STEP.0) {
+        for level in self
+            .queues
+            .queues
+            .get(&QueueId(queue))
+            .iter()
+            .flat_map(|queue| queue.ready.levels())
+        {
+            for Entry {
+                message: id,
+                deadline,
+                ..
+            } in level.iter_from(from.0).take(STEP.0)
+            {
                 let (block, bytes) = self.queues.store.place_of(id).ok_or_else(|| missing(id))?;
-                places.insert(id, Place { id, deadline, block: block as usize, bytes });
+                places.insert(
+                    id,
+                    Place {
+                        id,
+                        deadline,
+                        block: block as usize,
+                        bytes,
+                    },
+                );
             }
         }
         let (mut messages, mut bytes, mut last) = (Vec::new(), 0, (usize::MAX, Bytes::new()));
         let mut block = |number: usize| {
             if number != last.0 {
                 let start = *self.blocks.get(number)?;
-                let end = self.blocks.get(number + 1).copied().unwrap_or(self.file_bytes);
+                let end = self
+                    .blocks
+                    .get(number + 1)
+                    .copied()
+                    .unwrap_or(self.file_bytes);
                 last = (number, read(start, (end - start) as usize));
             }
             Some(last.1.clone())
@@ -169,14 +240,22 @@ impl Export {
             bytes += place.bytes as usize;
             let value = content(place, &mut block).ok_or_else(|| missing(place.id))?;
             let deadline = Some(place.deadline).filter(|at| *at != NEVER);
-            messages.push(Waiting { id: place.id, deadline, message: record::read_content(value, None)? });
+            messages.push(Waiting {
+                id: place.id,
+                deadline,
+                message: record::read_content(value, None)?,
+            });
         }
         Ok(messages)
     }
 
     /// Returns the number of the block.
     fn write(&mut self, id: MessageId, piece: u32, value: &[u8]) -> usize {
-        if self.blocks.last().is_some_and(|start| self.file_bytes - start >= BLOCK_BYTES) {
+        if self
+            .blocks
+            .last()
+            .is_some_and(|start| self.file_bytes - start >= BLOCK_BYTES)
+        {
             self.blocks.push(self.file_bytes);
         }
         self.unwritten.put_u64(id.0);

@@ -53,7 +53,15 @@ pub struct Rule {
 impl Rule {
     /// A rule without filters. `id` is the host's number for it.
     pub fn new(id: u32, api: Api, effect: Effect, hits_left: u32) -> Self {
-        Self { id, api, effect, hits_left, client_id: None, queue: None, exchange: None }
+        Self {
+            id,
+            api,
+            effect,
+            hits_left,
+            client_id: None,
+            queue: None,
+            exchange: None,
+        }
     }
 }
 
@@ -100,5 +108,9 @@ pub trait Faulted {
     /// True if a fault refuses a message of JMS, which then must not be sent.
     fn refuses_send(&mut self, session: SessionId, to: &Address, message: &Message) -> bool;
     /// True if a fault loses these acks of a transaction, which then must not be committed.
-    fn loses_acks(&mut self, session: SessionId, deliveries: impl Iterator<Item = DeliveryId>) -> bool;
+    fn loses_acks(
+        &mut self,
+        session: SessionId,
+        deliveries: impl Iterator<Item = DeliveryId>,
+    ) -> bool;
 }

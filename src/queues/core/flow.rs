@@ -33,7 +33,10 @@ pub struct Flow {
 impl Flow {
     /// That of a new connection.
     pub fn new(now: Instant) -> Self {
-        Self { now, ..Self::default() }
+        Self {
+            now,
+            ..Self::default()
+        }
     }
 
     /// Decides whether the next frame must wait. The arguments stand for the kinds of `Stall`.
@@ -76,6 +79,10 @@ impl Flow {
 
     /// The number of received bytes that were used since the last call. Those of an incomplete frame count, which has its own limit.
     pub fn take_read(&mut self) -> usize {
-        if self.stall.is_some() { 0 } else { std::mem::take(&mut self.unreported) }
+        if self.stall.is_some() {
+            0
+        } else {
+            std::mem::take(&mut self.unreported)
+        }
     }
 }

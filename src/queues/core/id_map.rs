@@ -48,7 +48,11 @@ struct Chunk<V> {
 
 impl<V> Default for IdMap<V> {
     fn default() -> Self {
-        Self { chunks: VecDeque::new(), len: 0, unpacked: 0 }
+        Self {
+            chunks: VecDeque::new(),
+            len: 0,
+            unpacked: 0,
+        }
     }
 }
 
@@ -58,8 +62,10 @@ impl<V: Keyed> IdMap<V> {
     }
 
     pub fn heap_bytes(&self) -> usize {
-        let bytes = |chunk: &Chunk<V>| chunk.values.capacity() * size_of::<V>() + chunk.packed.len();
-        self.chunks.capacity() * size_of::<Chunk<V>>() + self.chunks.iter().map(bytes).sum::<usize>()
+        let bytes =
+            |chunk: &Chunk<V>| chunk.values.capacity() * size_of::<V>() + chunk.packed.len();
+        self.chunks.capacity() * size_of::<Chunk<V>>()
+            + self.chunks.iter().map(bytes).sum::<usize>()
     }
 
     pub fn first(&self) -> Option<&V> {
@@ -67,7 +73,9 @@ impl<V: Keyed> IdMap<V> {
     }
 
     pub fn get(&self, key: u64) -> Option<V> {
-        self.iter_from(key).next().filter(|value| value.key() == key)
+        self.iter_from(key)
+            .next()
+            .filter(|value| value.key() == key)
     }
 
     /// Faster than `get`, but may miss a value that has words.
@@ -88,7 +96,9 @@ impl<V: Keyed> IdMap<V> {
         let is_last = index + 1 >= self.chunks.len();
         let Some(values) = self.open(index) else {
             self.len = 1;
-            return self.chunks.push_back(Chunk::new(0, VecDeque::from([value])));
+            return self
+                .chunks
+                .push_back(Chunk::new(0, VecDeque::from([value])));
         };
         let at = match position(values, key) {
             Ok(at) => return values[at] = value,
@@ -107,7 +117,8 @@ impl<V: Keyed> IdMap<V> {
             } else {
                 upper.insert(at - cut, value)
             }
-            self.chunks.insert(index + 1, Chunk::new(upper[0].key(), upper));
+            self.chunks
+                .insert(index + 1, Chunk::new(upper[0].key(), upper));
             self.unpacked += 1;
             if is_appended && index > 0 {
                 self.chunks[index].pack();
@@ -168,7 +179,9 @@ impl<V: Keyed> IdMap<V> {
         } else if self.chunks.back().is_some_and(|last| last.from <= key) {
             self.chunks.len() - 1
         } else {
-            self.chunks.partition_point(|chunk| chunk.from <= key).saturating_sub(1)
+            self.chunks
+                .partition_point(|chunk| chunk.from <= key)
+                .saturating_sub(1)
         }
     }
 
@@ -192,7 +205,11 @@ impl<V: Keyed> IdMap<V> {
 
 impl<V: Keyed> Chunk<V> {
     fn new(from: u64, values: VecDeque<V>) -> Self {
-        Self { from, values, packed: Box::default() }
+        Self {
+            from,
+            values,
+            packed: Box::default(),
+        }
     }
 
     fn read(&self) -> Cow<'_, VecDeque<V>> {
@@ -200,7 +217,9 @@ impl<V: Keyed> Chunk<V> {
             return Cow::Borrowed(&self.values);
         }
         let mut values = VecDeque::with_capacity(CHUNK);
-        packed::unpack(&self.packed, &mut |words| values.extend(V::from_words(words)));
+        packed::unpack(&self.packed, &mut |words| {
+            values.extend(V::from_words(words))
+        });
         Cow::Owned(values)
     }
 
@@ -270,11 +289,18 @@ mod tests {
                     let key = model.range(key..).next().map_or(key, |(key, _)| *key);
                     assert_eq!(map.remove(key), model.remove(&key));
                 }
-                assert_eq!((map.len(), map.get(key + 1)), (model.len(), model.get(&(key + 1)).copied()));
+                assert_eq!(
+                    (map.len(), map.get(key + 1)),
+                    (model.len(), model.get(&(key + 1)).copied())
+                );
                 assert_eq!(map.first(), model.values().next());
                 let other = rng.below(key + 1);
                 assert_eq!(map.get_mut(other), model.get_mut(&other));
-                assert!(map.iter_from(key).take(3).eq(model.range(key..).take(3).map(|(_, value)| *value)));
+                assert!(
+                    map.iter_from(key)
+                        .take(3)
+                        .eq(model.range(key..).take(3).map(|(_, value)| *value))
+                );
             }
             assert!(map.chunks.iter().any(|chunk| !chunk.packed.is_empty()));
             assert!(map.drain().eq(model.into_values()));

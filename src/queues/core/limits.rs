@@ -27,7 +27,9 @@ impl Limits {
     ) -> Self {
         Self {
             version,
-            body_bytes: max_message_size.unwrap_or(version.default_message_bytes()).min(Self::BODY_BYTES_MAX),
+            body_bytes: max_message_size
+                .unwrap_or(version.default_message_bytes())
+                .min(Self::BODY_BYTES_MAX),
             consumer_timeout: consumer_timeout.unwrap_or(Duration::from_secs(30 * 60)),
         }
     }

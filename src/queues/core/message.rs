@@ -21,6 +21,10 @@ pub struct Message {
 impl Message {
     /// Nothing routes or selects by the reserved header of AMQP 1.0.
     pub(crate) fn header(&self, name: impl AsRef<[u8]>) -> Option<&Value> {
-        self.properties.headers.as_ref().filter(|_| !is_hidden(name.as_ref()))?.get(name)
+        self.properties
+            .headers
+            .as_ref()
+            .filter(|_| !is_hidden(name.as_ref()))?
+            .get(name)
     }
 }

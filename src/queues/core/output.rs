@@ -6,7 +6,8 @@ use bytes::Bytes;
 use tabmq_base::time::Instant;
 
 use crate::{
-    ConnectionId, ConsumerId, DeliveryId, Error, Message, MessageId, Name, ReaderId, SessionId, Table,
+    ConnectionId, ConsumerId, DeliveryId, Error, Message, MessageId, Name, ReaderId, SessionId,
+    Table,
 };
 
 /// The answer to a queue's declaration.
@@ -108,19 +109,34 @@ pub enum StreamOffset {
 
 /// What the queues need of Kafka's topics, other than the journal. The requests for one topic must take effect in order.
 #[derive(Debug, Clone)]
-#[expect(missing_docs, reason = "`id` is for `topic_done`; the variants describe the other fields")]
+#[expect(
+    missing_docs,
+    reason = "`id` is for `topic_done`; the variants describe the other fields"
+)]
 pub enum TopicRequest {
     /// Create the topic of a stream with these configs unless it exists, then call `topic_done`.
-    Create { id: u64, topic: Name, configs: Vec<(&'static str, String)> },
+    Create {
+        id: u64,
+        topic: Name,
+        configs: Vec<(&'static str, String)>,
+    },
     /// Delete a topic, then call `topic_done`.
     Delete { id: u64, topic: Name },
     /// Append a message, in order and once, then call `topic_done`.
-    Append { id: u64, topic: Name, message: Arc<Message> },
+    Append {
+        id: u64,
+        topic: Name,
+        message: Arc<Message>,
+    },
     /// Get the newest list of topics, then call `set_topics` and `topic_done`.
     List { id: u64 },
     /// Begin to read all partitions: those that `positions` gives at these offsets, the others at `from`. When these offsets are
     /// known, call `topic_done` with the reader's number.
-    Open { reader: ReaderId, topic: Name, from: StreamOffset },
+    Open {
+        reader: ReaderId,
+        topic: Name,
+        from: StreamOffset,
+    },
     /// The reader takes this many more records through `topic_record`. With 0, call `Links::caught_up` when it has given all that is there.
     Credit { reader: ReaderId, records: u32 },
     /// The reader has ended.

@@ -40,7 +40,9 @@ impl Target {
             "ha-promote-on-shutdown" | "ha-promote-on-failure" => self == Self::Classic,
             "delivery-limit" | "dead-letter-strategy" | "target-group-size" => self == Self::Quorum,
             "max-in-memory-length" | "max-in-memory-bytes" => self == Self::Quorum,
-            "max-age" | "stream-max-segment-size-bytes" | "initial-cluster-size" => self == Self::Stream,
+            "max-age" | "stream-max-segment-size-bytes" | "initial-cluster-size" => {
+                self == Self::Stream
+            }
             "expires" | "message-ttl" | "max-length" | "overflow" => self != Self::Stream,
             "dead-letter-exchange" | "dead-letter-routing-key" => self != Self::Stream,
             _ => true,
@@ -48,13 +50,26 @@ impl Target {
     }
 }
 
-const APPLY_TO: [&str; 6] = ["all", "exchanges", "queues", "classic_queues", "quorum_queues", "streams"];
+const APPLY_TO: [&str; 6] = [
+    "all",
+    "exchanges",
+    "queues",
+    "classic_queues",
+    "quorum_queues",
+    "streams",
+];
 
 impl Policy {
     /// Checks a policy.
-    pub fn new(pattern: &str, apply_to: &str, priority: i64, definition: Table) -> Result<Self, Error> {
-        let refuse =
-            |why: String| ErrorKind::PreconditionFailed.because(format!("Validation failed\n\n{why}\n"));
+    pub fn new(
+        pattern: &str,
+        apply_to: &str,
+        priority: i64,
+        definition: Table,
+    ) -> Result<Self, Error> {
+        let refuse = |why: String| {
+            ErrorKind::PreconditionFailed.because(format!("Validation failed\n\n{why}\n"))
+        };
         if !APPLY_TO.contains(&apply_to) {
             return Err(refuse(format!(
                 "apply-to '{apply_to}' unrecognised; should be one of: {}",
@@ -68,7 +83,9 @@ impl Policy {
             let key = String::from_utf8_lossy(key);
             match is_valid(&key, value) {
                 Some(true) => {}
-                Some(false) => return Err(refuse(format!("{value} is not a valid value of {key}"))),
+                Some(false) => {
+                    return Err(refuse(format!("{value} is not a valid value of {key}")));
+                }
                 None => return Err(refuse(format!("{key} is not a recognised policy setting"))),
             }
         }
@@ -123,14 +140,20 @@ impl Policy {
 
     /// A key that keeps the whole policy off this type of queue.
     pub(crate) fn unsupported_key(&self, target: Target) -> Option<&str> {
-        let mut keys = self.definition.0.iter().filter_map(|(key, _)| std::str::from_utf8(key).ok());
+        let mut keys = self
+            .definition
+            .0
+            .iter()
+            .filter_map(|(key, _)| std::str::from_utf8(key).ok());
         keys.find(|key| !target.supports(key))
     }
 
     /// True if 0.3.0 gave a queue other settings from this policy. It skipped no policy, and let `x-overflow` win. A stream
     /// uses a policy only to create its topic.
     pub(crate) fn differed_for(&self, target: Target, arguments: &Table) -> bool {
-        let overflows = arguments.get("x-overflow").zip(self.definition.get("overflow"));
+        let overflows = arguments
+            .get("x-overflow")
+            .zip(self.definition.get("overflow"));
         let overrides = overflows.is_some_and(|(argument, own)| argument.as_str() != own.as_str());
         target != Target::Stream && self.unsupported_key(target).is_some()
             || target == Target::Quorum && overrides

@@ -16,8 +16,8 @@ use crate::search::Groups;
 use crate::settings::{Overflow, QueueType, Resource};
 use crate::stats::Meter;
 use crate::{
-    Client, ConnectionId, ConsumerId, Counters, DeathReason, DeliveryId, MessageId, Name, QueueSettings,
-    QueueSpec, RabbitMqVersion, ReaderId, SessionId,
+    Client, ConnectionId, ConsumerId, Counters, DeathReason, DeliveryId, MessageId, Name,
+    QueueSettings, QueueSpec, RabbitMqVersion, ReaderId, SessionId,
 };
 
 /// What a queue is for.
@@ -52,7 +52,12 @@ pub(crate) struct Leaving {
 
 impl Leaving {
     pub fn new(entry: Entry, reason: Option<DeathReason>) -> Self {
-        Self { entry, reason, is_leased: false, has_waited: entry.death.is_some() }
+        Self {
+            entry,
+            reason,
+            is_leased: false,
+            has_waited: entry.death.is_some(),
+        }
     }
 }
 
@@ -232,7 +237,11 @@ impl Queue {
     }
 
     pub fn resource(&self) -> Resource<'_> {
-        Resource { what: "queue", name: &self.name, vhost: &self.vhost }
+        Resource {
+            what: "queue",
+            name: &self.name,
+            vhost: &self.vhost,
+        }
     }
 
     pub fn is_quorum(&self) -> bool {
@@ -240,12 +249,22 @@ impl Queue {
     }
 
     pub fn topic(&self) -> Option<&Name> {
-        if let Role::Stream { topic, .. } = &self.role { Some(topic) } else { None }
+        if let Role::Stream { topic, .. } = &self.role {
+            Some(topic)
+        } else {
+            None
+        }
     }
 
     /// False for a stream that is only a topic.
     pub fn is_declared(&self) -> bool {
-        !matches!(self.role, Role::Stream { is_declared: false, .. })
+        !matches!(
+            self.role,
+            Role::Stream {
+                is_declared: false,
+                ..
+            }
+        )
     }
 
     pub fn is_delay(&self) -> bool {
@@ -284,13 +303,21 @@ impl Queue {
 
     /// The messages and bytes that count towards the length limits: the ready ones, and the dead letters that it holds.
     pub fn length(&self) -> (u64, u64) {
-        (self.ready.len() + self.dead.count(), self.ready.bytes() + self.dead.bytes)
+        (
+            self.ready.len() + self.dead.count(),
+            self.ready.bytes() + self.dead.bytes,
+        )
     }
 
     /// True if the queue, with so many more messages, is beyond a length limit.
     pub fn exceeds_limit(&self, messages: u64, bytes: u64) -> bool {
-        self.settings.max_length.is_some_and(|most| self.length().0 + messages > most)
-            || self.settings.max_bytes.is_some_and(|most| self.length().1 + bytes > most)
+        self.settings
+            .max_length
+            .is_some_and(|most| self.length().0 + messages > most)
+            || self
+                .settings
+                .max_bytes
+                .is_some_and(|most| self.length().1 + bytes > most)
     }
 
     /// True if it is too full for a publish with such a body.
@@ -300,8 +327,15 @@ impl Queue {
 
     /// True if a dead letter that enters it can become one again without a consumer.
     pub fn makes_dead_letters(&self) -> bool {
-        let QueueSettings { dead_letter_exchange, message_ttl, max_length, max_bytes, .. } = &self.settings;
-        dead_letter_exchange.is_some() && (message_ttl.is_some() || max_length.or(*max_bytes).is_some())
+        let QueueSettings {
+            dead_letter_exchange,
+            message_ttl,
+            max_length,
+            max_bytes,
+            ..
+        } = &self.settings;
+        dead_letter_exchange.is_some()
+            && (message_ttl.is_some() || max_length.or(*max_bytes).is_some())
     }
 
     /// Adds a new or a loaded entry.
@@ -345,7 +379,10 @@ impl Queue {
     fn next_deadline(&self) -> Option<(Instant, u8, MessageId)> {
         match &self.role {
             Role::Delay(due) => due.first().map(|(at, message)| (*at, 0, *message)),
-            _ => self.ready.first(|_| true).map(|head| (head.deadline, head.level, head.message)),
+            _ => self
+                .ready
+                .first(|_| true)
+                .map(|head| (head.deadline, head.level, head.message)),
         }
     }
 
@@ -357,7 +394,11 @@ impl Queue {
     }
 
     pub fn take_ready(&mut self, message: MessageId) -> Option<Entry> {
-        let level = self.ready.levels().find_map(|level| level.get(message.0))?.level;
+        let level = self
+            .ready
+            .levels()
+            .find_map(|level| level.get(message.0))?
+            .level;
         let entry = self.ready.remove(level, message)?;
         if let Role::Delay(due) = &mut self.role {
             due.remove(&(entry.deadline, message));
@@ -373,9 +414,16 @@ impl Queue {
 
     /// Puts a consumer behind those of its priority, but before those that own more groups, so that new groups spread evenly.
     pub fn add_turn(&mut self, priority: i64, consumer: ConsumerId) {
-        let (turns, groups) = (self.turns.entry(priority).or_default(), &self.selection.groups);
+        let (turns, groups) = (
+            self.turns.entry(priority).or_default(),
+            &self.selection.groups,
+        );
         let own = groups.count(consumer);
-        let busier = turns.iter().rev().take_while(|other| groups.count(**other) > own).count();
+        let busier = turns
+            .iter()
+            .rev()
+            .take_while(|other| groups.count(**other) > own)
+            .count();
         turns.insert(turns.len() - busier, consumer);
     }
 

@@ -38,7 +38,10 @@ impl Place {
 
 impl Ready {
     pub fn new(shares_turns: bool) -> Self {
-        Self { high_turns: shares_turns.then_some(0), ..Self::default() }
+        Self {
+            high_turns: shares_turns.then_some(0),
+            ..Self::default()
+        }
     }
 
     pub fn len(&self) -> u64 {
@@ -59,33 +62,55 @@ impl Ready {
 
     /// Moves an entry to the back of the lowest level. `newest` is above the ids of all entries, and below those to come.
     pub fn move_to_back(&mut self, entry: &Entry, newest: MessageId) {
-        if let Some(entry) = self.levels.get_mut(&entry.level).and_then(|it| it.remove(entry.message.0)) {
+        if let Some(entry) = self
+            .levels
+            .get_mut(&entry.level)
+            .and_then(|it| it.remove(entry.message.0))
+        {
             self.levels.entry(0).or_default();
             self.back.insert(Entry { level: 0, ..entry });
-            self.places.push_back(Place { message: entry.message, behind: newest });
+            self.places.push_back(Place {
+                message: entry.message,
+                behind: newest,
+            });
         }
     }
 
     /// Gives the entries at the back the positions of their ids again.
     pub fn restore_order(&mut self) {
         self.places.clear();
-        self.back.drain().for_each(|entry| self.levels.entry(0).or_default().insert(entry));
+        self.back
+            .drain()
+            .for_each(|entry| self.levels.entry(0).or_default().insert(entry));
     }
 
     /// The next entry, of those heads of levels that may be taken.
     pub fn first(&self, may_take: impl Fn(&Entry) -> bool) -> Option<Entry> {
-        let heads = self.levels.iter().filter_map(|(level, entries)| match self.places.front() {
-            Some(place) if *level == 0 && place.precedes(entries.first()) => self.back.get(place.message.0),
-            _ => entries.first().copied(),
-        });
+        let heads = self
+            .levels
+            .iter()
+            .filter_map(|(level, entries)| match self.places.front() {
+                Some(place) if *level == 0 && place.precedes(entries.first()) => {
+                    self.back.get(place.message.0)
+                }
+                _ => entries.first().copied(),
+            });
         let mut heads = heads.filter(|entry| may_take(entry));
-        if self.high_turns == Some(2) { heads.next() } else { heads.next_back() }
+        if self.high_turns == Some(2) {
+            heads.next()
+        } else {
+            heads.next_back()
+        }
     }
 
     pub fn remove(&mut self, level: u8, message: MessageId) -> Option<Entry> {
         let entry = self.levels.get_mut(&level)?.remove(message.0).or_else(|| {
             let entry = self.back.remove(message.0)?;
-            self.places.remove(self.places.iter().position(|place| place.message == message)?);
+            self.places.remove(
+                self.places
+                    .iter()
+                    .position(|place| place.message == message)?,
+            );
             Some(entry)
         })?;
         self.len -= 1;
@@ -96,7 +121,11 @@ impl Ready {
 
     /// In the order of delivery.
     pub fn iter(&self) -> impl Iterator<Item = Entry> {
-        let mut levels: Vec<_> = self.levels.keys().map(|level| self.iter_level(*level)).collect();
+        let mut levels: Vec<_> = self
+            .levels
+            .keys()
+            .map(|level| self.iter_level(*level))
+            .collect();
         let mut high_turns = self.high_turns;
         std::iter::from_fn(move || {
             let entry = match high_turns {
@@ -109,12 +138,23 @@ impl Ready {
     }
 
     fn iter_level(&self, level: u8) -> impl Iterator<Item = Entry> {
-        let mut entries = self.levels.get(&level).into_iter().flat_map(IdMap::iter).peekable();
-        let mut places = self.places.iter().take_while(move |_| level == 0).peekable();
-        std::iter::from_fn(move || match places.next_if(|place| place.precedes(entries.peek())) {
-            Some(place) => self.back.get(place.message.0),
-            None => entries.next(),
-        })
+        let mut entries = self
+            .levels
+            .get(&level)
+            .into_iter()
+            .flat_map(IdMap::iter)
+            .peekable();
+        let mut places = self
+            .places
+            .iter()
+            .take_while(move |_| level == 0)
+            .peekable();
+        std::iter::from_fn(
+            move || match places.next_if(|place| place.precedes(entries.peek())) {
+                Some(place) => self.back.get(place.message.0),
+                None => entries.next(),
+            },
+        )
     }
 
     /// All entries, in several maps.
@@ -131,10 +171,19 @@ impl Ready {
     pub fn drain(&mut self) -> impl Iterator<Item = Entry> + use<> {
         self.restore_order();
         let all = std::mem::replace(self, Self::new(self.high_turns.is_some()));
-        all.levels.into_values().rev().flat_map(|mut level| level.drain())
+        all.levels
+            .into_values()
+            .rev()
+            .flat_map(|mut level| level.drain())
     }
 }
 
 fn after_turn(high_turns: Option<u8>, taken: &Entry) -> Option<u8> {
-    high_turns.map(|turns| if taken.level > 0 { (turns + 1).min(2) } else { 0 })
+    high_turns.map(|turns| {
+        if taken.level > 0 {
+            (turns + 1).min(2)
+        } else {
+            0
+        }
+    })
 }

@@ -54,7 +54,12 @@ struct Node {
 impl Bindings {
     /// No bindings.
     pub fn new(kind: ExchangeKind) -> Self {
-        Self { kind, by_key: SortedMap::new(), patterns: Node::default(), nodes_made: 0 }
+        Self {
+            kind,
+            by_key: SortedMap::new(),
+            patterns: Node::default(),
+            nodes_made: 0,
+        }
     }
 
     /// Refuses a binding that this kind of exchange can't have.
@@ -70,7 +75,10 @@ impl Bindings {
                 ),
             },
             Some(other) => {
-                format!("Invalid x-match field type {} (value {other}); expected longstr", other.type_name())
+                format!(
+                    "Invalid x-match field type {} (value {other}); expected longstr",
+                    other.type_name()
+                )
             }
         };
         Err(ErrorKind::PreconditionFailed.because(text))
@@ -82,17 +90,26 @@ impl Bindings {
             let mut node = &mut self.patterns;
             for word in words(&binding.key) {
                 self.nodes_made += 1;
-                let new = Node { id: self.nodes_made, is_hash: word == b"#", ..Node::default() };
+                let new = Node {
+                    id: self.nodes_made,
+                    is_hash: word == b"#",
+                    ..Node::default()
+                };
                 node = node.next.entry(Bytes::copy_from_slice(word)).or_insert(new);
             }
             node.key = Some(binding.key.clone());
         }
-        self.by_key.entry(binding.key.clone()).or_default().insert(normal(binding))
+        self.by_key
+            .entry(binding.key.clone())
+            .or_default()
+            .insert(normal(binding))
     }
 
     /// Removes a binding. False if it was not there.
     pub fn remove(&mut self, binding: &Binding) -> bool {
-        let Some(same_key) = self.by_key.get_mut(&binding.key) else { return false };
+        let Some(same_key) = self.by_key.get_mut(&binding.key) else {
+            return false;
+        };
         let was_there = same_key.remove(&normal(binding.clone()));
         if same_key.is_empty() {
             self.by_key.remove(&binding.key);
@@ -130,7 +147,10 @@ impl Bindings {
                         bound.insert(key);
                     } else {
                         bound.extend(
-                            self.patterns.reach(key).into_iter().filter_map(|node| node.key.as_deref()),
+                            self.patterns
+                                .reach(key)
+                                .into_iter()
+                                .filter_map(|node| node.key.as_deref()),
                         );
                     }
                 }
@@ -139,16 +159,25 @@ impl Bindings {
             ExchangeKind::Direct => with_key(key).for_each(found),
             ExchangeKind::Fanout => self.iter().for_each(found),
             ExchangeKind::Topic => {
-                for pattern in self.patterns.reach(key).into_iter().filter_map(|node| node.key.as_ref()) {
+                for pattern in self
+                    .patterns
+                    .reach(key)
+                    .into_iter()
+                    .filter_map(|node| node.key.as_ref())
+                {
                     with_key(pattern).for_each(&mut found);
                 }
             }
             ExchangeKind::Headers => {
                 // Reversed, so that the first of two equal names stays.
-                let fields = headers.into_iter().flat_map(|headers| headers.0.iter().rev());
+                let fields = headers
+                    .into_iter()
+                    .flat_map(|headers| headers.0.iter().rev());
                 let mut headers = SortedMap::new();
                 headers.extend(fields.map(|(name, value)| (name, value)));
-                self.iter().filter(|binding| fits(&binding.arguments, &headers)).for_each(found);
+                self.iter()
+                    .filter(|binding| fits(&binding.arguments, &headers))
+                    .for_each(found);
             }
         }
     }
@@ -162,8 +191,14 @@ impl Node {
         self.enter(&mut now);
         for word in words(key) {
             for node in now.drain(..) {
-                let ways = [node.next.get(word), node.next.get(&b"*"[..]), node.is_hash.then_some(node)];
-                ways.into_iter().flatten().for_each(|next| next.enter(&mut then));
+                let ways = [
+                    node.next.get(word),
+                    node.next.get(&b"*"[..]),
+                    node.is_hash.then_some(node),
+                ];
+                ways.into_iter()
+                    .flatten()
+                    .for_each(|next| next.enter(&mut then));
             }
             then.sort_unstable_by_key(|node| node.id);
             then.dedup_by_key(|node| node.id);
@@ -174,7 +209,9 @@ impl Node {
 
     /// Adds this node, and those behind a `#` that takes no word.
     fn enter<'a>(&'a self, reached: &mut Vec<&'a Node>) {
-        reached.extend(std::iter::successors(Some(self), |node| node.next.get(&b"#"[..])));
+        reached.extend(std::iter::successors(Some(self), |node| {
+            node.next.get(&b"#"[..])
+        }));
     }
 
     fn remove<'a>(&mut self, words: &mut impl Iterator<Item = &'a [u8]>) {
@@ -182,7 +219,9 @@ impl Node {
             self.key = None;
             return;
         };
-        let Some(next) = self.next.get_mut(word) else { return };
+        let Some(next) = self.next.get_mut(word) else {
+            return;
+        };
         next.remove(words);
         if next.key.is_none() && next.next.is_empty() {
             self.next.remove(word);
@@ -192,21 +231,39 @@ impl Node {
 
 /// The empty key has no word; `a.` and `.` have two.
 fn words(key: &[u8]) -> impl Iterator<Item = &[u8]> {
-    key.split(|byte| *byte == b'.').skip(usize::from(key.is_empty()))
+    key.split(|byte| *byte == b'.')
+        .skip(usize::from(key.is_empty()))
 }
 
 fn normal(binding: Binding) -> Binding {
-    Binding { arguments: binding.arguments.sorted(), ..binding }
+    Binding {
+        arguments: binding.arguments.sorted(),
+        ..binding
+    }
 }
 
 fn fits(arguments: &Table, headers: &SortedMap<&Bytes, &Value>) -> bool {
-    let mode = arguments.get("x-match").and_then(Value::as_str).unwrap_or("all");
-    let counts = |name: &Bytes| name != "x-match" && (mode.ends_with("-x") || !name.starts_with(b"x-"));
-    let mut results = arguments.0.iter().filter(|(name, _)| counts(name)).map(|(name, wanted)| {
-        !crate::amqp1::is_hidden(name)
-            && headers.get(name).is_some_and(|value| *wanted == Value::Void || wanted.is_equivalent(value))
-    });
-    if mode.starts_with("any") { results.any(|is_met| is_met) } else { results.all(|is_met| is_met) }
+    let mode = arguments
+        .get("x-match")
+        .and_then(Value::as_str)
+        .unwrap_or("all");
+    let counts =
+        |name: &Bytes| name != "x-match" && (mode.ends_with("-x") || !name.starts_with(b"x-"));
+    let mut results = arguments
+        .0
+        .iter()
+        .filter(|(name, _)| counts(name))
+        .map(|(name, wanted)| {
+            !crate::amqp1::is_hidden(name)
+                && headers
+                    .get(name)
+                    .is_some_and(|value| *wanted == Value::Void || wanted.is_equivalent(value))
+        });
+    if mode.starts_with("any") {
+        results.any(|is_met| is_met)
+    } else {
+        results.all(|is_met| is_met)
+    }
 }
 
 #[cfg(test)]
@@ -219,7 +276,11 @@ mod tests {
     use crate::Destination;
 
     fn binding(key: &str, arguments: Table) -> Binding {
-        Binding { destination: Destination::Queue("q".into()), key: key.to_owned().into(), arguments }
+        Binding {
+            destination: Destination::Queue("q".into()),
+            key: key.to_owned().into(),
+            arguments,
+        }
     }
 
     fn found(bindings: &Bindings, key: &str, headers: Option<&Table>) -> BTreeSet<Bytes> {
@@ -234,7 +295,9 @@ mod tests {
         match (pattern, key) {
             ([], _) => key.is_empty(),
             ([b"#", rest @ ..], _) => (0..=key.len()).any(|skip| model(rest, &key[skip..])),
-            ([word, rest @ ..], [first, more @ ..]) => (*word == b"*" || word == first) && model(rest, more),
+            ([word, rest @ ..], [first, more @ ..]) => {
+                (*word == b"*" || word == first) && model(rest, more)
+            }
             _ => false,
         }
     }
@@ -267,15 +330,18 @@ mod tests {
 
     #[test]
     fn a_binding_is_found_once_however_many_keys_match_it() {
-        for (kind, expected) in
-            [(ExchangeKind::Direct, vec!["a", "b"]), (ExchangeKind::Topic, vec!["#", "a", "b"])]
-        {
+        for (kind, expected) in [
+            (ExchangeKind::Direct, vec!["a", "b"]),
+            (ExchangeKind::Topic, vec!["#", "a", "b"]),
+        ] {
             let mut bindings = Bindings::new(kind);
             for key in ["#", "a", "b", "c"] {
                 bindings.insert(binding(key, Table::default()));
             }
             let (more, mut keys) = (["b", "b", "d"].map(str::as_bytes), Vec::new());
-            bindings.matches(b"a", more.into_iter(), None, |binding| keys.push(binding.key.clone()));
+            bindings.matches(b"a", more.into_iter(), None, |binding| {
+                keys.push(binding.key.clone())
+            });
             assert_eq!(keys, expected);
         }
     }
@@ -294,17 +360,41 @@ mod tests {
         for (mode, wanted, expected) in [
             ("all", vec![], true),
             ("any", vec![], false),
-            ("all", vec![("a", Value::I64(1)), ("x-b", Value::text("other"))], true),
-            ("all-with-x", vec![("a", Value::I64(1)), ("x-b", Value::text("other"))], false),
+            (
+                "all",
+                vec![("a", Value::I64(1)), ("x-b", Value::text("other"))],
+                true,
+            ),
+            (
+                "all-with-x",
+                vec![("a", Value::I64(1)), ("x-b", Value::text("other"))],
+                false,
+            ),
             ("all", vec![("a", Value::Void)], true),
             ("all", vec![("a", Value::Void), ("c", Value::Void)], false),
-            ("any", vec![("a", Value::text("1")), ("x-b", Value::text("b"))], false),
-            ("any-with-x", vec![("a", Value::text("1")), ("x-b", Value::text("b"))], true),
+            (
+                "any",
+                vec![("a", Value::text("1")), ("x-b", Value::text("b"))],
+                false,
+            ),
+            (
+                "any-with-x",
+                vec![("a", Value::text("1")), ("x-b", Value::text("b"))],
+                true,
+            ),
         ] {
             let mut bindings = Bindings::new(ExchangeKind::Headers);
-            let arguments = wanted.iter().cloned().chain([("x-match", Value::text(mode))]).collect();
+            let arguments = wanted
+                .iter()
+                .cloned()
+                .chain([("x-match", Value::text(mode))])
+                .collect();
             bindings.insert(binding("", arguments));
-            assert_eq!(!found(&bindings, "any", Some(&headers)).is_empty(), expected, "{mode} {wanted:?}");
+            assert_eq!(
+                !found(&bindings, "any", Some(&headers)).is_empty(),
+                expected,
+                "{mode} {wanted:?}"
+            );
         }
     }
 }

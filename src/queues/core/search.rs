@@ -37,7 +37,10 @@ pub(crate) struct Search {
 
 impl Search {
     pub fn new(selector: Option<Arc<Selector>>) -> Self {
-        Self { selector, ..Self::default() }
+        Self {
+            selector,
+            ..Self::default()
+        }
     }
 
     pub fn from(&self, level: u8) -> u64 {
@@ -46,7 +49,10 @@ impl Search {
 
     /// The first id of this level that is to be looked at again.
     pub fn first_again(&self, level: u8) -> Option<u64> {
-        self.again.iter().find(|(of, _)| *of == level).map(|(_, id)| *id)
+        self.again
+            .iter()
+            .find(|(of, _)| *of == level)
+            .map(|(_, id)| *id)
     }
 
     pub fn pass(&mut self, level: u8, id: u64) {
@@ -69,8 +75,10 @@ impl Search {
 
     /// Passes over an entry whose group is another consumer's.
     pub fn pass_foreign(&mut self, entry: &Entry) {
-        self.first_foreign =
-            Some(self.first_foreign.map_or(entry.message.0, |first| first.min(entry.message.0)));
+        self.first_foreign = Some(
+            self.first_foreign
+                .map_or(entry.message.0, |first| first.min(entry.message.0)),
+        );
         self.pass(entry.level, entry.message.0);
     }
 
@@ -93,7 +101,9 @@ impl Search {
     }
 
     fn go_back(&mut self, to: u64) {
-        self.from.values_mut().for_each(|from| *from = to.min(*from));
+        self.from
+            .values_mut()
+            .for_each(|from| *from = to.min(*from));
         self.again.retain(|(_, id)| *id < to);
     }
 }
@@ -126,7 +136,10 @@ pub(crate) struct Taken {
 impl Groups {
     /// False if another consumer owns the entry's group. The entry then counts as passed over.
     pub fn allow(&mut self, consumer: ConsumerId, entry: &Entry) -> bool {
-        let Some(group) = self.all.get_mut(&(entry.group >> 1)).filter(|group| group.owner != consumer)
+        let Some(group) = self
+            .all
+            .get_mut(&(entry.group >> 1))
+            .filter(|group| group.owner != consumer)
         else {
             return true;
         };
@@ -142,12 +155,20 @@ impl Groups {
         }
         let is_first = !self.all.contains_key(&key);
         *self.counts.entry(owner).or_default() += usize::from(is_first);
-        let group = self.all.entry(key).or_insert(Group { owner, delivered: id, passed: MessageId(0) });
+        let group = self.all.entry(key).or_insert(Group {
+            owner,
+            delivered: id,
+            passed: MessageId(0),
+        });
         group.delivered = id;
         let mut freed_from = None;
         if entry.group & 1 != 0 {
             let has_left_some = group.passed > MessageId(0) && !takes_all;
-            freed_from = if has_left_some { Some(0) } else { (group.passed > id).then_some(id.0) };
+            freed_from = if has_left_some {
+                Some(0)
+            } else {
+                (group.passed > id).then_some(id.0)
+            };
             self.all.remove(&key);
             *self.counts.entry(owner).or_default() -= 1;
         } else if self.all.len() > GROUPS_MAX {
@@ -156,7 +177,10 @@ impl Groups {
             self.retain(&|group| group.delivered.0 >= times[GROUPS_MAX / 2]);
             freed_from = Some(0);
         }
-        Taken { is_first, freed_from }
+        Taken {
+            is_first,
+            freed_from,
+        }
     }
 
     /// Frees the groups of a consumer, or with `None` all. False if there were none.
@@ -176,6 +200,8 @@ impl Groups {
     fn retain(&mut self, keep: &dyn Fn(&Group) -> bool) {
         self.all.retain(|_, group| keep(group));
         self.counts.clear();
-        self.all.values().for_each(|group| *self.counts.entry(group.owner).or_default() += 1);
+        self.all
+            .values()
+            .for_each(|group| *self.counts.entry(group.owner).or_default() += 1);
     }
 }

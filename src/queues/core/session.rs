@@ -15,7 +15,8 @@ use crate::stats::{Meter, SessionMode, Tuning};
 use crate::store::Mark;
 use crate::stream_filter::StreamFilter;
 use crate::{
-    Client, ConsumerId, ConsumerSpec, DeliveryId, Error, Message, MessageFilter, MessageId, Name, SessionId,
+    Client, ConsumerId, ConsumerSpec, DeliveryId, Error, Message, MessageFilter, MessageId, Name,
+    SessionId,
 };
 
 /// The beginning of the tags of the page's consumers, which match what they get with the trace.
@@ -149,7 +150,12 @@ pub(crate) struct Outgoing {
 impl Outgoing {
     /// A subscriber learns how often the message was delivered, in any type of queue.
     pub fn for_subscriber(self, entry: &Entry) -> Self {
-        Self { header: entry.is_redelivered.then_some((fields::RETURNS, entry.deliveries().into())), ..self }
+        Self {
+            header: entry
+                .is_redelivered
+                .then_some((fields::RETURNS, entry.deliveries().into())),
+            ..self
+        }
     }
 }
 
@@ -277,11 +283,23 @@ impl Session {
 
     /// If the next output is a barrier whose other waits have ended, makes it wait for the records that these have led to.
     pub fn advance_barrier(&mut self) {
-        let Some(Pending::Barrier { mark, requests, appends, .. }) = self.outputs.front_mut() else { return };
-        for (last, open, written) in
-            [(requests, &self.requests, self.defined), (appends, &self.appends, self.written)]
-        {
-            if last.take_if(|last| open.first().is_none_or(|first| first > last)).is_some() {
+        let Some(Pending::Barrier {
+            mark,
+            requests,
+            appends,
+            ..
+        }) = self.outputs.front_mut()
+        else {
+            return;
+        };
+        for (last, open, written) in [
+            (requests, &self.requests, self.defined),
+            (appends, &self.appends, self.written),
+        ] {
+            if last
+                .take_if(|last| open.first().is_none_or(|first| first > last))
+                .is_some()
+            {
                 *mark = written.max(*mark);
             }
         }
@@ -289,9 +307,13 @@ impl Session {
 
     /// Its held deliveries that have not left, oldest first.
     pub fn unsent(&self) -> impl Iterator<Item = DeliveryId> {
-        self.outputs
-            .iter()
-            .filter_map(|pending| if let Pending::Delivery(it) = pending { it.id } else { None })
+        self.outputs.iter().filter_map(|pending| {
+            if let Pending::Delivery(it) = pending {
+                it.id
+            } else {
+                None
+            }
+        })
     }
 
     /// True if dispatch is as far ahead of the outputs that have left as it may be.

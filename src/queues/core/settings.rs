@@ -74,7 +74,11 @@ impl QueueSettings {
         if arguments.get("x-dead-letter-routing-key").is_some()
             && arguments.get("x-dead-letter-exchange").is_none()
         {
-            return Err(invalid("x-dead-letter-routing-key", queue, "routing_key_but_no_dlx_defined"));
+            return Err(invalid(
+                "x-dead-letter-routing-key",
+                queue,
+                "routing_key_but_no_dlx_defined",
+            ));
         }
         Ok(kind)
     }
@@ -87,24 +91,38 @@ impl QueueSettings {
             ("exclusive-owner", spec.exclusive),
             ("non-durable", !spec.durable),
         ];
-        match properties.iter().find(|(_, is_set)| *is_set && kind != QueueType::Classic) {
-            Some((name, _)) => {
-                Err(ErrorKind::PreconditionFailed.because(format!("invalid property '{name}' for {queue}")))
-            }
+        match properties
+            .iter()
+            .find(|(_, is_set)| *is_set && kind != QueueType::Classic)
+        {
+            Some((name, _)) => Err(ErrorKind::PreconditionFailed
+                .because(format!("invalid property '{name}' for {queue}"))),
             None => Ok(kind),
         }
     }
 
     /// Refuses a second declaration that differs from the first. The caller checks who owns an exclusive queue.
-    pub fn check_equivalent(queue: Resource, current: &QueueSpec, received: &QueueSpec) -> Result<(), Error> {
+    pub fn check_equivalent(
+        queue: Resource,
+        current: &QueueSpec,
+        received: &QueueSpec,
+    ) -> Result<(), Error> {
         let kind = QueueType::of(queue, &current.arguments)?;
         let asked = QueueType::of(queue, &received.arguments)?;
         // An exclusive queue is never durable, whatever was asked.
         if !current.exclusive {
             same("durable", queue, current.durable, received.durable)?;
         }
-        same("auto_delete", queue, current.auto_delete, received.auto_delete)?;
-        for (name, ..) in OF_QUEUES.iter().filter(|(_, types, _)| types[kind as usize]) {
+        same(
+            "auto_delete",
+            queue,
+            current.auto_delete,
+            received.auto_delete,
+        )?;
+        for (name, ..) in OF_QUEUES
+            .iter()
+            .filter(|(_, types, _)| types[kind as usize])
+        {
             same_argument(name, queue, &current.arguments, &received.arguments)?;
         }
         same("x-queue-type", queue, kind.as_str(), asked.as_str())
@@ -113,15 +131,26 @@ impl QueueSettings {
     /// The settings of a queue whose arguments were checked.
     pub fn new(kind: QueueType, arguments: &Table, policy: Option<&Policy>) -> Self {
         let both = |key: &str| {
-            [arguments.get(format!("x-{key}")), policy.and_then(|policy| policy.definition.get(key))]
-                .into_iter()
-                .flatten()
+            [
+                arguments.get(format!("x-{key}")),
+                policy.and_then(|policy| policy.definition.get(key)),
+            ]
+            .into_iter()
+            .flatten()
         };
-        let limit = |key| both(key).filter_map(|value| u64::try_from(value.as_integer()?).ok()).min();
+        let limit = |key| {
+            both(key)
+                .filter_map(|value| u64::try_from(value.as_integer()?).ok())
+                .min()
+        };
         let text = |key| chosen_text(kind, key, arguments, policy);
         let consumer_timeout = limit("consumer-timeout").map(Duration::from_millis);
         if kind == QueueType::Stream {
-            let size = |key| both(key).rev().find_map(|value| u64::try_from(value.as_integer()?).ok());
+            let size = |key| {
+                both(key)
+                    .rev()
+                    .find_map(|value| u64::try_from(value.as_integer()?).ok())
+            };
             return Self {
                 kind,
                 consumer_timeout,
@@ -143,7 +172,9 @@ impl QueueSettings {
             max_bytes: limit("max-length-bytes"),
             overflow: match text("overflow") {
                 Some("reject-publish") => Overflow::RejectPublish,
-                Some("reject-publish-dlx") if kind == QueueType::Classic => Overflow::RejectPublishDlx,
+                Some("reject-publish-dlx") if kind == QueueType::Classic => {
+                    Overflow::RejectPublishDlx
+                }
                 _ => Overflow::DropHead,
             },
             max_priority: limit("max-priority").map_or(0, |most| most.min(255) as u8),
@@ -154,7 +185,10 @@ impl QueueSettings {
             consumer_timeout,
             max_age: None,
             segment_bytes: None,
-            source_topic: arguments.get("x-kafka-topic").and_then(Value::as_str).map(Name::from),
+            source_topic: arguments
+                .get("x-kafka-topic")
+                .and_then(Value::as_str)
+                .map(Name::from),
         }
     }
 
@@ -163,14 +197,19 @@ impl QueueSettings {
         self.kind == QueueType::Quorum
             && self.overflow == Overflow::RejectPublish
             && self.dead_letter_exchange.is_some()
-            && chosen_text(self.kind, "dead-letter-strategy", arguments, policy) == Some("at-least-once")
+            && chosen_text(self.kind, "dead-letter-strategy", arguments, policy)
+                == Some("at-least-once")
     }
 }
 
 /// True if a queue's arguments or its policy replace the default delivery limit.
 pub(crate) fn sets_delivery_limit(arguments: &Table, policy: Option<&Policy>) -> bool {
     let of_policy = policy.and_then(|policy| policy.definition.get("delivery-limit"));
-    arguments.get("x-delivery-limit").into_iter().chain(of_policy).any(|value| value.as_integer().is_some())
+    arguments
+        .get("x-delivery-limit")
+        .into_iter()
+        .chain(of_policy)
+        .any(|value| value.as_integer().is_some())
 }
 
 /// The value of a policy key or of its argument, whichever has precedence.
@@ -197,7 +236,9 @@ const DELAYED: &str = "x-delayed-message";
 /// The type by which an exchange routes.
 pub(crate) fn routing_type(spec: &ExchangeSpec) -> &str {
     let delayed = spec.arguments.get("x-delayed-type").and_then(Value::as_str);
-    delayed.filter(|_| spec.kind == DELAYED).unwrap_or(&spec.kind)
+    delayed
+        .filter(|_| spec.kind == DELAYED)
+        .unwrap_or(&spec.kind)
 }
 
 /// The settings of an exchange.
@@ -213,22 +254,39 @@ pub struct ExchangeSettings {
 
 impl ExchangeSettings {
     /// Checks a declaration. A policy makes none invalid.
-    pub fn new(exchange: Resource, spec: &ExchangeSpec, policy: Option<&Policy>) -> Result<Self, Error> {
+    pub fn new(
+        exchange: Resource,
+        spec: &ExchangeSpec,
+        policy: Option<&Policy>,
+    ) -> Result<Self, Error> {
         let refuse = |text: String| ErrorKind::PreconditionFailed.because(text);
         let invalid = |what: &str| refuse(format!("Invalid argument, {what}"));
         let is_delayed = spec.kind == DELAYED;
         let kind = match spec.arguments.get("x-delayed-type").and_then(Value::as_str) {
             _ if !is_delayed => &*spec.kind,
-            Some(DELAYED) => return Err(invalid("'x-delayed-message' can't be used for 'x-delayed-type'")),
+            Some(DELAYED) => {
+                return Err(invalid(
+                    "'x-delayed-message' can't be used for 'x-delayed-type'",
+                ));
+            }
             Some(kind) => kind,
-            None => return Err(invalid("'x-delayed-type' must be an existing exchange type")),
+            None => {
+                return Err(invalid(
+                    "'x-delayed-type' must be an existing exchange type",
+                ));
+            }
         };
-        let known =
-            Router::new(kind, &spec.arguments)?.map(|_| ExchangeKind::Fanout).or(ExchangeKind::parse(kind));
+        let known = Router::new(kind, &spec.arguments)?
+            .map(|_| ExchangeKind::Fanout)
+            .or(ExchangeKind::parse(kind));
         let kind = known.ok_or_else(|| refuse(format!("unknown exchange type '{kind}'")))?;
         let alternate = arguments::exchange_name("alternate-exchange", exchange, &spec.arguments)?
             .or_else(|| policy?.definition.get("alternate-exchange")?.as_str());
-        Ok(Self { kind, is_delayed, alternate: alternate.map(Name::from) })
+        Ok(Self {
+            kind,
+            is_delayed,
+            alternate: alternate.map(Name::from),
+        })
     }
 
     /// Refuses a second declaration that is wrong or differs from the first.
@@ -241,12 +299,28 @@ impl ExchangeSettings {
             Self::new(exchange, received, None)?;
         }
         // RabbitMQ prints the type as an Erlang atom, which has quotes if it has a hyphen.
-        let atom = |kind: &str| if kind.contains('-') { format!("'{kind}'") } else { kind.to_owned() };
+        let atom = |kind: &str| {
+            if kind.contains('-') {
+                format!("'{kind}'")
+            } else {
+                kind.to_owned()
+            }
+        };
         same("type", exchange, atom(&current.kind), atom(&received.kind))?;
         same("durable", exchange, current.durable, received.durable)?;
-        same("auto_delete", exchange, current.auto_delete, received.auto_delete)?;
+        same(
+            "auto_delete",
+            exchange,
+            current.auto_delete,
+            received.auto_delete,
+        )?;
         same("internal", exchange, current.internal, received.internal)?;
-        same_argument("alternate-exchange", exchange, &current.arguments, &received.arguments)
+        same_argument(
+            "alternate-exchange",
+            exchange,
+            &current.arguments,
+            &received.arguments,
+        )
     }
 }
 
@@ -261,24 +335,42 @@ pub struct ConsumerSettings {
 
 impl ConsumerSettings {
     /// Checks a consumer's arguments.
-    pub fn new(now: Instant, queue: Resource, kind: QueueType, arguments: &Table) -> Result<Self, Error> {
+    pub fn new(
+        now: Instant,
+        queue: Resource,
+        kind: QueueType,
+        arguments: &Table,
+    ) -> Result<Self, Error> {
         arguments::check(OF_CONSUMERS, queue, kind, arguments)?;
-        let offset = arguments.get("x-stream-offset").map_or(Ok(StreamOffset::Next), |value| {
-            let offset = match (value, value.as_str()) {
-                (_, Some("first")) => Some(StreamOffset::First),
-                (_, Some("last")) => Some(StreamOffset::Last),
-                (_, Some("next")) => Some(StreamOffset::Next),
-                (_, Some(text)) => age::parse(text).map(|age| StreamOffset::Time(now - age)),
-                (Value::Timestamp(seconds), _) => {
-                    Some(StreamOffset::Time(Instant(seconds.saturating_mul(1000).min(i64::MAX as u64))))
-                }
-                _ => value.as_integer().map(|offset| StreamOffset::Offset(offset.max(0))),
-            };
-            offset.ok_or_else(|| {
-                let why = format!("{{invalid_stream_offset_arg,{{{},<<\"{value}\">>}}}}", value.type_name());
-                invalid("x-stream-offset", queue, &why)
-            })
-        })?;
-        Ok(Self { priority: arguments.get("x-priority").and_then(Value::as_integer).unwrap_or(0), offset })
+        let offset = arguments
+            .get("x-stream-offset")
+            .map_or(Ok(StreamOffset::Next), |value| {
+                let offset = match (value, value.as_str()) {
+                    (_, Some("first")) => Some(StreamOffset::First),
+                    (_, Some("last")) => Some(StreamOffset::Last),
+                    (_, Some("next")) => Some(StreamOffset::Next),
+                    (_, Some(text)) => age::parse(text).map(|age| StreamOffset::Time(now - age)),
+                    (Value::Timestamp(seconds), _) => Some(StreamOffset::Time(Instant(
+                        seconds.saturating_mul(1000).min(i64::MAX as u64),
+                    ))),
+                    _ => value
+                        .as_integer()
+                        .map(|offset| StreamOffset::Offset(offset.max(0))),
+                };
+                offset.ok_or_else(|| {
+                    let why = format!(
+                        "{{invalid_stream_offset_arg,{{{},<<\"{value}\">>}}}}",
+                        value.type_name()
+                    );
+                    invalid("x-stream-offset", queue, &why)
+                })
+            })?;
+        Ok(Self {
+            priority: arguments
+                .get("x-priority")
+                .and_then(Value::as_integer)
+                .unwrap_or(0),
+            offset,
+        })
     }
 }

@@ -19,8 +19,8 @@ use crate::trace::Trace;
 use crate::vhost::Vhost;
 use crate::warnings::Warnings;
 use crate::{
-    ConnectionId, ConsumerId, Counters, Limits, MessageId, Name, Options, Output, ReaderId, SessionId,
-    TopicRequest, User,
+    ConnectionId, ConsumerId, Counters, Limits, MessageId, Name, Options, Output, ReaderId,
+    SessionId, TopicRequest, User,
 };
 
 /// See the crate's head.

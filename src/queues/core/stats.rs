@@ -80,7 +80,10 @@ pub(crate) struct Counts([u64; STATS]);
 
 impl Counts {
     pub fn add(&mut self, other: &Self) {
-        self.0.iter_mut().zip(other.0).for_each(|(sum, count)| *sum += count);
+        self.0
+            .iter_mut()
+            .zip(other.0)
+            .for_each(|(sum, count)| *sum += count);
     }
 }
 
@@ -123,7 +126,9 @@ impl Meter {
         if counts == self.sampled {
             return;
         }
-        let pairs = (0..).zip(std::mem::replace(&mut self.sampled, counts).0).zip(counts.0);
+        let pairs = (0..)
+            .zip(std::mem::replace(&mut self.sampled, counts).0)
+            .zip(counts.0);
         for ((stat, before), _) in pairs.filter(|((_, before), after)| before != after) {
             if self.changes.len() == CHANGES_MAX {
                 self.known_from = self.changes.pop_front().map_or(at, |oldest| oldest.at);
@@ -133,7 +138,11 @@ impl Meter {
     }
 
     pub fn view(&self, now: Instant, counts: Counts) -> Stats<'_> {
-        Stats { now, counts, meter: self }
+        Stats {
+            now,
+            counts,
+            meter: self,
+        }
     }
 }
 
@@ -153,9 +162,15 @@ impl Stats<'_> {
 
     /// The value at the last sample up to this time. `None` if that is forgotten.
     pub fn at(&self, stat: Stat, time: Instant) -> Option<u64> {
-        let later = self.meter.changes.iter().rev().take_while(|change| change.at > time);
+        let later = self
+            .meter
+            .changes
+            .iter()
+            .rev()
+            .take_while(|change| change.at > time);
         let next = later.filter(|change| change.stat == stat as u8).last();
-        (time >= self.meter.known_from).then(|| next.map_or(self.meter.sampled[stat], |change| change.before))
+        (time >= self.meter.known_from)
+            .then(|| next.map_or(self.meter.sampled[stat], |change| change.before))
     }
 
     /// The change per second since the last sample but one, which is 5 to 10 s old.
@@ -202,6 +217,10 @@ pub struct Tuning {
 impl Tuning {
     /// See the fields.
     pub fn new(channel_max: u16, frame_max: u32, heartbeat: Duration) -> Self {
-        Self { channel_max, frame_max, heartbeat }
+        Self {
+            channel_max,
+            frame_max,
+            heartbeat,
+        }
     }
 }

@@ -22,7 +22,10 @@ impl StreamFilter {
             Value::Array(values) => values.iter().filter_map(text).cloned().collect(),
             value => BTreeSet::from([text(value)?.clone()]),
         };
-        Some(Self { values, matches_unfiltered: arguments.get(MATCH_UNFILTERED) == Some(&Value::Bool(true)) })
+        Some(Self {
+            values,
+            matches_unfiltered: arguments.get(MATCH_UNFILTERED) == Some(&Value::Bool(true)),
+        })
     }
 
     pub fn matches(&self, message: &Message) -> bool {
@@ -34,5 +37,9 @@ impl StreamFilter {
 }
 
 fn text(value: &Value) -> Option<&Bytes> {
-    if let Value::Text(text) = value { Some(text) } else { None }
+    if let Value::Text(text) = value {
+        Some(text)
+    } else {
+        None
+    }
 }

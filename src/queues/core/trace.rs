@@ -23,22 +23,38 @@ impl Trace {
     /// A message goes nowhere. A drop that no client has asked for is told while tracing is off too, for the host's log.
     pub fn dropped(&mut self, queue: &Queue, message: MessageId, reason: DropReason) {
         self.record(queue, message, StepKind::Dropped(reason));
-        let is_fault =
-            matches!(reason, DropReason::Lost | DropReason::TopicRefused | DropReason::TooManyCopies);
+        let is_fault = matches!(
+            reason,
+            DropReason::Lost | DropReason::TopicRefused | DropReason::TooManyCopies
+        );
         if is_fault || self.is_on && !queue.is_delay() {
             let (vhost, queue) = (queue.vhost.clone(), queue.name.clone());
-            self.events.push_back(Event::Dropped { vhost, queue, message, reason });
+            self.events.push_back(Event::Dropped {
+                vhost,
+                queue,
+                message,
+                reason,
+            });
         }
     }
 
     pub fn dead_lettered(&mut self, queue: &Queue, message: MessageId, reason: DeathReason) {
         self.record(queue, message, StepKind::DeadLettered(reason));
-        self.emit(queue, |vhost, queue| Event::DeadLettered { vhost, queue, message, reason });
+        self.emit(queue, |vhost, queue| Event::DeadLettered {
+            vhost,
+            queue,
+            message,
+            reason,
+        });
     }
 
     pub fn requeued(&mut self, queue: &Queue, message: MessageId) {
         self.record(queue, message, StepKind::Requeued);
-        self.emit(queue, |vhost, queue| Event::Requeued { vhost, queue, message });
+        self.emit(queue, |vhost, queue| Event::Requeued {
+            vhost,
+            queue,
+            message,
+        });
     }
 
     /// Adds a step to a message that is recorded.
@@ -51,7 +67,8 @@ impl Trace {
     /// Makes an event of a queue from the names of its virtual host and itself.
     pub fn emit(&mut self, queue: &Queue, event: impl FnOnce(Name, Name) -> Event) {
         if self.is_on && !queue.is_delay() {
-            self.events.push_back(event(queue.vhost.clone(), queue.name.clone()));
+            self.events
+                .push_back(event(queue.vhost.clone(), queue.name.clone()));
         }
     }
 }

@@ -44,7 +44,11 @@ impl RabbitMqVersion {
 
     /// The default of `max_message_size`, in bytes.
     pub(crate) fn default_message_bytes(self) -> usize {
-        if self >= Self::V4_0 { 16 << 20 } else { 128 << 20 }
+        if self >= Self::V4_0 {
+            16 << 20
+        } else {
+            128 << 20
+        }
     }
 
     /// True if a quorum queue has a delivery limit although neither its arguments nor its policy set one.

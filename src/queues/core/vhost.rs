@@ -8,7 +8,9 @@ use crate::exchange_types::Router;
 use crate::routing::{Bindings, ExchangeKind};
 use crate::settings::{ExchangeSettings, routing_type};
 use crate::stats::Meter;
-use crate::{Binding, Destination, ExchangeSpec, Message, Name, Permission, Policy, Value, VhostSpec};
+use crate::{
+    Binding, Destination, ExchangeSpec, Message, Name, Permission, Policy, Value, VhostSpec,
+};
 
 /// RabbitMQ's exchange for copies of all messages. Tools expect it, but it gets none here.
 const TRACE: &str = "amq.rabbitmq.trace";
@@ -39,7 +41,10 @@ pub(crate) struct Exchange {
 impl Exchange {
     pub fn new(spec: ExchangeSpec, settings: ExchangeSettings) -> Self {
         // `settings` were made from the same arguments, so these are valid.
-        let router = Router::new(routing_type(&spec), &spec.arguments).ok().flatten().map(Box::new);
+        let router = Router::new(routing_type(&spec), &spec.arguments)
+            .ok()
+            .flatten()
+            .map(Box::new);
         Self {
             router,
             bindings: Bindings::new(settings.kind),
@@ -66,7 +71,10 @@ pub(crate) struct Route {
 impl Route {
     /// Straight into a queue, past all exchanges.
     pub fn to(queue: Option<QueueId>) -> Self {
-        Self { queues: Vec::from_iter(queue), ..Self::default() }
+        Self {
+            queues: Vec::from_iter(queue),
+            ..Self::default()
+        }
     }
 }
 
@@ -93,7 +101,17 @@ impl Vhost {
                 internal: name == TRACE,
                 ..ExchangeSpec::default()
             };
-            (name.into(), Exchange::new(spec, ExchangeSettings { kind, is_delayed: false, alternate: None }))
+            (
+                name.into(),
+                Exchange::new(
+                    spec,
+                    ExchangeSettings {
+                        kind,
+                        is_delayed: false,
+                        alternate: None,
+                    },
+                ),
+            )
         });
         Self {
             spec,
@@ -108,7 +126,13 @@ impl Vhost {
 
     /// Follows a message from this exchange on. Each exchange is passed once, so cycles end. With `has_one_key`, `CC` and `BCC`
     /// don't count.
-    pub fn route(&self, first: &Name, message: &Message, has_one_key: bool, is_traced: bool) -> Route {
+    pub fn route(
+        &self,
+        first: &Name,
+        message: &Message,
+        has_one_key: bool,
+        is_traced: bool,
+    ) -> Route {
         let mut route = Route::default();
         let (mut ahead, mut seen) = (Vec::new(), SortedSet::new());
         let mut next = Some(first);
@@ -133,14 +157,24 @@ impl Vhost {
         exchange: &'a Exchange,
         message: &Message,
         has_one_key: bool,
-        Route { queues, histories, .. }: &mut Route,
+        Route {
+            queues, histories, ..
+        }: &mut Route,
         mut go_to: impl FnMut(&'a Name),
     ) {
         let reads_keys = exchange.router.is_some()
-            || matches!(exchange.settings.kind, ExchangeKind::Direct | ExchangeKind::Topic);
-        let keys = keys(message).take(if reads_keys && !has_one_key { usize::MAX } else { 1 });
+            || matches!(
+                exchange.settings.kind,
+                ExchangeKind::Direct | ExchangeKind::Topic
+            );
+        let keys = keys(message).take(if reads_keys && !has_one_key {
+            usize::MAX
+        } else {
+            1
+        });
         if name.is_empty() {
-            return queues.extend(keys.filter_map(|key| self.queues.get(std::str::from_utf8(key).ok()?)));
+            return queues
+                .extend(keys.filter_map(|key| self.queues.get(std::str::from_utf8(key).ok()?)));
         }
         if let Some(delayed) = exchange.delayed.filter(|_| delay(message).is_some()) {
             return queues.push(delayed);
@@ -159,7 +193,11 @@ impl Vhost {
             router.route(exchange.bindings.iter(), message, keys, found);
         } else {
             let (key, headers) = (&message.routing_key, message.properties.headers.as_ref());
-            exchange.bindings.matches(key, keys.skip(1), headers, |binding| found(&binding.destination));
+            exchange
+                .bindings
+                .matches(key, keys.skip(1), headers, |binding| {
+                    found(&binding.destination)
+                });
         }
         if let Some(alternate) = exchange.settings.alternate.as_ref().filter(|_| !is_matched) {
             go_to(alternate);
@@ -174,11 +212,19 @@ fn dedup(queues: &mut Vec<QueueId>) {
 
 /// The routing key, and those of the headers `CC` and `BCC`.
 fn keys(message: &Message) -> impl Iterator<Item = &[u8]> {
-    let more = ["CC", "BCC"].into_iter().flat_map(|name| match message.header(name) {
-        Some(Value::Array(keys)) => keys.as_slice(),
-        _ => &[],
+    let more = ["CC", "BCC"]
+        .into_iter()
+        .flat_map(|name| match message.header(name) {
+            Some(Value::Array(keys)) => keys.as_slice(),
+            _ => &[],
+        });
+    let more = more.filter_map(|key| {
+        if let Value::Text(key) = key {
+            Some(&key[..])
+        } else {
+            None
+        }
     });
-    let more = more.filter_map(|key| if let Value::Text(key) = key { Some(&key[..]) } else { None });
     std::iter::once(&message.routing_key[..]).chain(more)
 }
 

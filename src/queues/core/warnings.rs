@@ -49,7 +49,8 @@ impl Warnings {
     }
 
     pub fn unknown(&mut self, place: Place, name: &str, owner: &dyn Display) {
-        let text = format_args!("ignored '{name:.255}' of {owner}. tabmq does not know this setting.");
+        let text =
+            format_args!("ignored '{name:.255}' of {owner}. tabmq does not know this setting.");
         self.add("unknown settings", format!("{place:?} {name:.255}"), text);
     }
 }

@@ -21,14 +21,20 @@ impl Advice {
 
     pub(crate) fn into_value(self) -> Value {
         let consumer = self.consumer.map_or(Value::Void, Value::I64);
-        Value::Array(vec![Value::text(self.destination.to_string()), consumer, Value::Bool(self.is_added)])
+        Value::Array(vec![
+            Value::text(self.destination.to_string()),
+            consumer,
+            Value::Bool(self.is_added),
+        ])
     }
 
     pub(crate) fn of(message: &Message) -> Option<Self> {
         let Value::Array(values) = message.properties.headers.as_ref()?.get(Self::HEADER)? else {
             return None;
         };
-        let [destination, consumer, is_added] = &values[..] else { return None };
+        let [destination, consumer, is_added] = &values[..] else {
+            return None;
+        };
         Some(Self {
             destination: Address::parse(destination.as_str()?, AddressKind::Queue),
             consumer: consumer.as_integer(),
@@ -46,16 +52,33 @@ pub(crate) struct Advisory {
 
 impl Advisory {
     pub fn of_destination(destination: &Address, is_added: bool) -> Self {
-        let advice = Advice { destination: destination.clone(), consumer: None, is_added };
-        Self { topic: topic(kind_name(destination)), advice: Some(advice), properties: Table::default() }
+        let advice = Advice {
+            destination: destination.clone(),
+            consumer: None,
+            is_added,
+        };
+        Self {
+            topic: topic(kind_name(destination)),
+            advice: Some(advice),
+            properties: Table::default(),
+        }
     }
 
     /// `count`: the consumers of the destination now.
-    pub fn of_consumer(destination: &Address, consumer: SessionId, is_added: bool, count: u32) -> Self {
+    pub fn of_consumer(
+        destination: &Address,
+        consumer: SessionId,
+        is_added: bool,
+        count: u32,
+    ) -> Self {
         let consumer = Some((consumer.connection.0 << 32 | u64::from(consumer.number)) as i64);
         Self {
             topic: topic_about("Consumer", destination),
-            advice: Some(Advice { destination: destination.clone(), consumer, is_added }),
+            advice: Some(Advice {
+                destination: destination.clone(),
+                consumer,
+                is_added,
+            }),
             properties: Table::from_iter([("consumerCount", Value::I32(count as i32))]),
         }
     }
@@ -69,15 +92,29 @@ impl Advisory {
         };
         // ActiveMQ spells them so.
         let id = id.clone().map(|id| ("orignalMessageId", Value::Text(id)));
-        let properties = id.into_iter().chain([("orignalDestination", Value::text(destination.to_string()))]);
-        Self { topic: topic_about(what, destination), advice: None, properties: properties.collect() }
+        let properties = id
+            .into_iter()
+            .chain([("orignalDestination", Value::text(destination.to_string()))]);
+        Self {
+            topic: topic_about(what, destination),
+            advice: None,
+            properties: properties.collect(),
+        }
     }
 
     /// Sends it to all subscriptions of its topic, or only to the one with this queue.
     pub fn send(self, queues: &mut Queues, only: Option<&str>) {
-        let Self { topic, advice, properties } = self;
-        let message =
-            JmsMessage { kind: Some("Advisory".into()), advice, properties, ..JmsMessage::default() };
+        let Self {
+            topic,
+            advice,
+            properties,
+        } = self;
+        let message = JmsMessage {
+            kind: Some("Advisory".into()),
+            advice,
+            properties,
+            ..JmsMessage::default()
+        };
         if let (Ok(()), Ok(message)) = (topic.check(), message.into_message()) {
             queues.advise(&topic, message, only);
         }
@@ -89,10 +126,17 @@ fn kind_name(destination: &Address) -> &'static str {
 }
 
 fn topic(rest: &str) -> Address {
-    Address { kind: AddressKind::Topic, name: format!("{ADVISORIES}.{rest}").into() }
+    Address {
+        kind: AddressKind::Topic,
+        name: format!("{ADVISORIES}.{rest}").into(),
+    }
 }
 
 fn topic_about(what: &str, destination: &Address) -> Address {
-    let kind = if destination.kind.is_queue() { "Queue" } else { "Topic" };
+    let kind = if destination.kind.is_queue() {
+        "Queue"
+    } else {
+        "Topic"
+    };
     topic(&format!("{what}.{kind}.{}", destination.name))
 }

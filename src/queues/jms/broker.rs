@@ -12,7 +12,10 @@ use crate::{Error, Exception};
 
 /// The session with which a connection sends.
 pub(crate) fn control(connection: ConnectionId) -> SessionId {
-    SessionId { connection, number: 0 }
+    SessionId {
+        connection,
+        number: 0,
+    }
 }
 
 #[derive(Debug, Clone)]
@@ -48,7 +51,15 @@ impl Broker {
         {
             has_served = true;
             Advisory::of_notice(&notice).send(queues, None);
-            let Notice::Added(queue @ Address { kind: AddressKind::Queue, .. }) = notice else { continue };
+            let Notice::Added(
+                queue @ Address {
+                    kind: AddressKind::Queue,
+                    ..
+                },
+            ) = notice
+            else {
+                continue;
+            };
             for (session, spec) in &self.wildcards {
                 let mut patterns = self.consumers.get(session).into_iter().flatten();
                 if patterns.any(|pattern| reads_many_queues(pattern) && pattern.matches(&queue)) {
@@ -71,11 +82,19 @@ impl Broker {
         self.has_had_members = true;
         self.serve(queues);
         if let Some(&other) = self.client_ids.get(&client_id) {
-            if token.is_none() || self.members.get(&other).is_none_or(|member| member.token != token) {
-                let name = queues.connection(other).map_or("", |other| &other.client.name);
+            if token.is_none()
+                || self
+                    .members
+                    .get(&other)
+                    .is_none_or(|member| member.token != token)
+            {
+                let name = queues
+                    .connection(other)
+                    .map_or("", |other| &other.client.name);
                 let from = name.split(' ').next().unwrap_or(name);
-                let text =
-                    format!("Broker: localhost - Client: {client_id} already connected from tcp://{from}");
+                let text = format!(
+                    "Broker: localhost - Client: {client_id} already connected from tcp://{from}"
+                );
                 return Err(Exception::InvalidClientId.because(text));
             }
             queues.evict(other, "The client has connected again.");
@@ -83,16 +102,30 @@ impl Broker {
             queues.disconnect(other);
         }
         self.client_ids.insert(client_id.clone(), connection);
-        self.members.insert(connection, Member { client_id, token, temporary: SortedSet::new() });
+        self.members.insert(
+            connection,
+            Member {
+                client_id,
+                token,
+                temporary: SortedSet::new(),
+            },
+        );
         Ok(())
     }
 
     /// Frees all that a connection has here. The queues must still have it.
     pub(crate) fn leave(&mut self, connection: ConnectionId, queues: &mut Queues) {
-        let Some(member) = self.members.remove(&connection) else { return };
+        let Some(member) = self.members.remove(&connection) else {
+            return;
+        };
         self.client_ids.remove(&member.client_id);
-        let sessions = self.consumers.range(control(connection)..).map(|(session, _)| *session);
-        for session in Vec::from_iter(sessions.take_while(|session| session.connection == connection)) {
+        let sessions = self
+            .consumers
+            .range(control(connection)..)
+            .map(|(session, _)| *session);
+        for session in
+            Vec::from_iter(sessions.take_while(|session| session.connection == connection))
+        {
             self.remove_consumer(session, queues);
         }
         for address in member.temporary.iter() {
@@ -121,7 +154,9 @@ impl Broker {
     pub(crate) fn remove_consumer(&mut self, session: SessionId, queues: &mut Queues) {
         self.wildcards.remove(&session);
         for destination in self.consumers.remove(&session).into_iter().flatten() {
-            let Some(count) = self.counts.get_mut(&destination) else { continue };
+            let Some(count) = self.counts.get_mut(&destination) else {
+                continue;
+            };
             *count -= 1;
             Advisory::of_consumer(&destination, session, false, *count).send(queues, None);
             if *count == 0 {
@@ -136,31 +171,58 @@ impl Broker {
 
     /// Tells a new subscription to advisories, which has this queue, of the destinations and consumers that are there.
     pub(crate) fn replay(&self, topics: &[&Address], queue: &str, queues: &mut Queues) {
-        let is_wanted = |advisory: &Advisory| topics.iter().any(|topic| topic.matches(&advisory.topic));
-        let wants = |kind| is_wanted(&Advisory::of_destination(&Address { kind, name: "".into() }, true));
+        let is_wanted =
+            |advisory: &Advisory| topics.iter().any(|topic| topic.matches(&advisory.topic));
+        let wants = |kind| {
+            is_wanted(&Advisory::of_destination(
+                &Address {
+                    kind,
+                    name: "".into(),
+                },
+                true,
+            ))
+        };
         let mut destinations = Vec::from_iter(self.temporary.keys().cloned());
         if wants(AddressKind::Queue) {
             destinations.extend(public_queues(queues));
         }
         if wants(AddressKind::Topic) {
-            destinations.extend(
-                queues.topics().map(|(name, _)| Address { kind: AddressKind::Topic, name: name.clone() }),
-            );
+            destinations.extend(queues.topics().map(|(name, _)| Address {
+                kind: AddressKind::Topic,
+                name: name.clone(),
+            }));
         }
-        let mut advisories = Vec::from_iter(destinations.iter().map(|it| Advisory::of_destination(it, true)));
+        let mut advisories = Vec::from_iter(
+            destinations
+                .iter()
+                .map(|it| Advisory::of_destination(it, true)),
+        );
         // Each Java client asks for the temporary destinations, which must not cost a look at all consumers.
-        if topics.iter().any(|topic| topic.is_pattern() || topic.name.contains(".Consumer.")) {
+        if topics
+            .iter()
+            .any(|topic| topic.is_pattern() || topic.name.contains(".Consumer."))
+        {
             for (session, destinations) in &self.consumers {
-                let counted = destinations.iter().filter_map(|it| Some((it, *self.counts.get(it)?)));
-                advisories
-                    .extend(counted.map(|(it, count)| Advisory::of_consumer(it, *session, true, count)));
+                let counted = destinations
+                    .iter()
+                    .filter_map(|it| Some((it, *self.counts.get(it)?)));
+                advisories.extend(
+                    counted.map(|(it, count)| Advisory::of_consumer(it, *session, true, count)),
+                );
             }
         }
-        advisories.into_iter().filter(is_wanted).for_each(|advisory| advisory.send(queues, Some(queue)));
+        advisories
+            .into_iter()
+            .filter(is_wanted)
+            .for_each(|advisory| advisory.send(queues, Some(queue)));
     }
 
     /// Refuses a temporary destination that is gone, or another connection's.
-    pub(crate) fn check_owner(&self, connection: ConnectionId, address: &Address) -> Result<(), Error> {
+    pub(crate) fn check_owner(
+        &self,
+        connection: ConnectionId,
+        address: &Address,
+    ) -> Result<(), Error> {
         match self.temporary.get(address) {
             Some(owner) if *owner == connection => Ok(()),
             Some(_) => Err(Error::new(
@@ -177,18 +239,30 @@ impl Broker {
         queues: &mut Queues,
     ) -> Result<(), Error> {
         address.check()?;
-        let Some(member) = self.members.get_mut(&owner).filter(|_| !self.temporary.contains_key(address))
+        let Some(member) = self
+            .members
+            .get_mut(&owner)
+            .filter(|_| !self.temporary.contains_key(address))
         else {
             return self.check_owner(owner, address);
         };
         if member.temporary.len() >= OBJECTS_MAX {
-            return Err(Error::too_many("temporary destinations of a connection", OBJECTS_MAX));
+            return Err(Error::too_many(
+                "temporary destinations of a connection",
+                OBJECTS_MAX,
+            ));
         }
         if address.kind.is_queue() {
-            let spec = QueueSpec { exclusive: true, ..QueueSpec::default() };
+            let spec = QueueSpec {
+                exclusive: true,
+                ..QueueSpec::default()
+            };
             queues.declare_queue(control(owner), &address.key(), Some(spec))?;
         } else {
-            let spec = ExchangeSpec { kind: "fanout".into(), ..ExchangeSpec::default() };
+            let spec = ExchangeSpec {
+                kind: "fanout".into(),
+                ..ExchangeSpec::default()
+            };
             queues.declare_exchange(control(owner), &address.key(), Some(spec))?;
         }
         member.temporary.insert(address.clone());
@@ -204,10 +278,16 @@ impl Broker {
         address: &Address,
         queues: &mut Queues,
     ) -> Result<(), Error> {
-        if self.members.get_mut(&owner).is_some_and(|member| member.temporary.remove(address)) {
+        if self
+            .members
+            .get_mut(&owner)
+            .is_some_and(|member| member.temporary.remove(address))
+        {
             self.end_temporary(owner, address, queues);
         } else if self.temporary.contains_key(address) {
-            return Err(Error::new(format!("Cannot delete remote temporary destination: {address}")));
+            return Err(Error::new(format!(
+                "Cannot delete remote temporary destination: {address}"
+            )));
         }
         Ok(())
     }
@@ -216,9 +296,13 @@ impl Broker {
         self.temporary.remove(address);
         // These fail only if the virtual host is gone.
         if address.kind.is_queue() {
-            queues.delete_queue(control(owner), &address.key(), false, false).ok();
+            queues
+                .delete_queue(control(owner), &address.key(), false, false)
+                .ok();
         } else {
-            queues.delete_exchange(control(owner), &address.key(), false).ok();
+            queues
+                .delete_exchange(control(owner), &address.key(), false)
+                .ok();
         }
         Advisory::of_destination(address, false).send(queues, None);
     }
@@ -231,7 +315,8 @@ pub(crate) fn reads_many_queues(address: &Address) -> bool {
 
 /// The queues that all clients may read.
 pub(crate) fn public_queues(queues: &Queues) -> impl Iterator<Item = Address> {
-    let plain =
-        queues.queues(queues.jms_vhost()).filter(|queue| queue.topic.is_none() && queue.owner.is_none());
+    let plain = queues
+        .queues(queues.jms_vhost())
+        .filter(|queue| queue.topic.is_none() && queue.owner.is_none());
     plain.filter_map(|queue| Address::of_queue(queue.name))
 }

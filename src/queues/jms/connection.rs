@@ -8,7 +8,9 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_queues::flow::{Flow, Stall};
 use tabmq_queues::{ConnectionId, Output, PortUsers};
 
-use crate::limits::{HANDSHAKE_TIMEOUT, PENDING_ANSWERS_MAX, UNREAD_BYTES_MAX, UNSENT_ANSWER_BYTES_MAX};
+use crate::limits::{
+    HANDSHAKE_TIMEOUT, PENDING_ANSWERS_MAX, UNREAD_BYTES_MAX, UNSENT_ANSWER_BYTES_MAX,
+};
 use crate::{Client, Context, Event, Link};
 
 /// What `Wire::read` has done.
@@ -55,7 +57,14 @@ impl Connection {
     /// `name`: `127.0.0.1:50000 -> 127.0.0.1:61613`.
     pub fn new(now: Instant, id: ConnectionId, name: String, wire: Box<dyn Wire>) -> Self {
         let (link, client) = (Link::new(now, HANDSHAKE_TIMEOUT), Client::new(id, name));
-        Self { wire, link, client, flow: Flow::new(now), answer_bytes: 0, has_received: false }
+        Self {
+            wire,
+            link,
+            client,
+            flow: Flow::new(now),
+            answer_bytes: 0,
+            has_received: false,
+        }
     }
 
     /// Lets only these users log in. Call it before `receive`.
@@ -74,10 +83,13 @@ impl Connection {
         let is_foreign = is_first && self.client.encode.is_none();
         if is_foreign && matches!(bytes[..], [b'A', b'M', b'Q', b'P', _, 1, 0, 0, ..]) {
             let text = "refused a client that speaks AMQP 1.0 on a port for OpenWire or STOMP. Open a port for it with --activemq-amqp-port, or with --amqp-port for RabbitMQ's dialect (in listen: activemqAmqpPort, amqpPort).";
-            context.queues.warn("unsupported protocols", "AMQP 1.0 for JMS", text);
+            context
+                .queues
+                .warn("unsupported protocols", "AMQP 1.0 for JMS", text);
         }
         if self.link.input.len() > UNREAD_BYTES_MAX {
-            let text = format!("More than {UNREAD_BYTES_MAX} bytes wait to be read; keep to the window");
+            let text =
+                format!("More than {UNREAD_BYTES_MAX} bytes wait to be read; keep to the window");
             self.wire.event(Event::Closed(text), &mut self.link);
         }
     }
@@ -91,7 +103,8 @@ impl Connection {
     /// True if it has stopped at a message or waits for credit, after `set_blocked`.
     pub fn is_held_up(&self) -> bool {
         self.link.is_blocked
-            && (matches!(self.flow.stall, Some(Stall::Busy | Stall::Blocked)) || self.client.is_starved)
+            && (matches!(self.flow.stall, Some(Stall::Busy | Stall::Blocked))
+                || self.client.is_starved)
     }
 
     /// While blocked, the connection stops at its next message.
@@ -121,14 +134,18 @@ impl Connection {
         self.link.is_blocked = false;
         while self.link.is_open()
             && self.wire.read(&mut self.link, &mut self.client, context) == Progress::Handled
-        {}
+        {
+        }
         self.client.close(context);
     }
 
     /// When `tick` is due. Each call may change it, `take_bytes` too.
     pub fn deadline(&self) -> Option<Instant> {
         let resumption = self.flow.deadline(self.has_unread_answers());
-        [self.link.deadline(), self.client.deadline(), resumption].into_iter().flatten().min()
+        [self.link.deadline(), self.client.deadline(), resumption]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// Moves the deadlines back after the process was paused.
@@ -166,7 +183,11 @@ impl Connection {
             self.link.excuse_silence(context.now);
         }
         let must_read = self.flow.stall.is_some() || self.client.encode.is_some();
-        if must_read { self.read(context) } else { self.write_events(context.now) }
+        if must_read {
+            self.read(context)
+        } else {
+            self.write_events(context.now)
+        }
     }
 
     fn read(&mut self, context: &mut Context) {
@@ -195,7 +216,11 @@ impl Connection {
         while let Some(event) = self.client.pop_event().filter(|_| !self.is_closed()) {
             let (before, is_answer) = (self.link.output.len(), !matches!(event, Event::Message(_)));
             self.wire.event(event, &mut self.link);
-            self.answer_bytes += if is_answer { self.link.output.len() - before } else { 0 };
+            self.answer_bytes += if is_answer {
+                self.link.output.len() - before
+            } else {
+                0
+            };
         }
     }
 }

@@ -28,7 +28,10 @@ pub struct Error {
 impl Exception {
     /// A refusal of this kind.
     pub fn because(self, text: impl Into<String>) -> Error {
-        Error { exception: self, text: text.into() }
+        Error {
+            exception: self,
+            text: text.into(),
+        }
     }
 
     /// The name of the class, as OpenWire sends it.

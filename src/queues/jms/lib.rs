@@ -21,8 +21,8 @@ mod producers;
 pub use advisory::Advice;
 pub use broker::Broker;
 pub use client::{
-    Client, ConsumerNumber, Context, Dispatch, Encode, Event, Linked, Login, Sending, Subscription, Verdict,
-    authenticate,
+    Client, ConsumerNumber, Context, Dispatch, Encode, Event, Linked, Login, Sending, Subscription,
+    Verdict, authenticate,
 };
 pub use connection::{Connection, Progress, Wire, messages_deleted};
 pub use error::{Error, Exception};

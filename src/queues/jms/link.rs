@@ -94,13 +94,15 @@ impl Link {
     /// Reads no more, and closes at the latest after `DRAIN_TIMEOUT`.
     pub fn drain(&mut self, now: Instant) {
         if self.phase == Phase::Open {
-            (self.phase, self.timeout, self.silence_max) = (Phase::Draining, Some(now + DRAIN_TIMEOUT), None);
+            (self.phase, self.timeout, self.silence_max) =
+                (Phase::Draining, Some(now + DRAIN_TIMEOUT), None);
         }
     }
 
     /// Closes the socket after the output.
     pub fn close(&mut self) {
-        (self.phase, self.timeout, self.beat_after, self.silence_max) = (Phase::Closed, None, None, None);
+        (self.phase, self.timeout, self.beat_after, self.silence_max) =
+            (Phase::Closed, None, None, None);
     }
 
     /// False while it is draining, too.
@@ -141,6 +143,9 @@ impl Link {
     }
 
     fn ends_at(&self) -> Option<Instant> {
-        earliest(self.timeout, self.silence_max.map(|most| self.heard_at + most))
+        earliest(
+            self.timeout,
+            self.silence_max.map(|most| self.heard_at + most),
+        )
     }
 }

@@ -40,8 +40,16 @@ const KINDS: [(BodyKind, &str, Option<&str>); 7] = [
     (BodyKind::NoText, "no-text", Some("text/plain")),
     (BodyKind::Bytes, "bytes", Some("application/octet-stream")),
     (BodyKind::Map, "map", Some("application/x-openwire-map")),
-    (BodyKind::Object, "object", Some("application/x-java-serialized-object")),
-    (BodyKind::Stream, "stream", Some("application/x-openwire-stream")),
+    (
+        BodyKind::Object,
+        "object",
+        Some("application/x-java-serialized-object"),
+    ),
+    (
+        BodyKind::Stream,
+        "stream",
+        Some("application/x-openwire-stream"),
+    ),
 ];
 
 /// A message. Its strings are UTF-8 if its sender's were.
@@ -70,17 +78,25 @@ pub struct JmsMessage {
 impl JmsMessage {
     /// `number` gives an id to a message without one.
     pub fn of(message: &Message, number: MessageId) -> Self {
-        let Properties { content_type, message_id, headers, .. } = &message.properties;
+        let Properties {
+            content_type,
+            message_id,
+            headers,
+            ..
+        } = &message.properties;
         let all = headers.iter().flat_map(|headers| &headers.0);
-        let mut properties =
-            Table(all.filter(|(name, _)| !is_reserved(name) && !is_hidden(name)).cloned().collect());
-        let named =
-            fields::text(message, fields::BODY).and_then(|name| KINDS.iter().find(|kind| name == kind.1));
+        let mut properties = Table(
+            all.filter(|(name, _)| !is_reserved(name) && !is_hidden(name))
+                .cloned()
+                .collect(),
+        );
+        let named = fields::text(message, fields::BODY)
+            .and_then(|name| KINDS.iter().find(|kind| name == kind.1));
         if let (None, Some(content_type)) = (named, content_type) {
             properties.set(CONTENT_TYPE, Value::Text(content_type.clone()));
         }
-        let original =
-            fields::text(message, fields::ORIGINAL_DESTINATION).map(|text| String::from_utf8_lossy(text));
+        let original = fields::text(message, fields::ORIGINAL_DESTINATION)
+            .map(|text| String::from_utf8_lossy(text));
         Self {
             id: message_id
                 .clone()
@@ -93,8 +109,9 @@ impl JmsMessage {
             correlation_id: fields::correlation_id(message).cloned(),
             reply_to: fields::reply_to(message),
             kind: fields::kind(message).cloned(),
-            original_destination: original
-                .map_or(Vec::new(), |text| Address::parse_list(&text, AddressKind::Queue)),
+            original_destination: original.map_or(Vec::new(), |text| {
+                Address::parse_list(&text, AddressKind::Queue)
+            }),
             properties,
             advice: Advice::of(message),
             body_kind: named.map_or_else(|| kind_of_foreign(message), |kind| kind.0),
@@ -106,8 +123,10 @@ impl JmsMessage {
     pub fn into_message(self) -> Result<Message, Error> {
         let mut headers = self.properties;
         headers.0.retain(|(name, _)| !is_hidden(name));
-        if let Some((name, _)) =
-            headers.0.iter().find(|(name, _)| is_reserved(name) || name.len() > SHORT_BYTES_MAX)
+        if let Some((name, _)) = headers
+            .0
+            .iter()
+            .find(|(name, _)| is_reserved(name) || name.len() > SHORT_BYTES_MAX)
         {
             let name = String::from_utf8_lossy(&name[..name.len().min(SHORT_BYTES_MAX)]);
             return Err(refusal(format!(
@@ -120,25 +139,47 @@ impl JmsMessage {
             Some(Value::Text(given)) if given.len() <= SHORT_BYTES_MAX => Some(given.clone()),
             _ => usual_type.map(Bytes::from),
         };
-        let mut add =
-            |name: &'static str, value: Option<Value>| headers.0.extend(value.map(|it| (name.into(), it)));
+        let mut add = |name: &'static str, value: Option<Value>| {
+            headers.0.extend(value.map(|it| (name.into(), it)))
+        };
         add(fields::BODY, Some(Value::Text(body_name.into())));
-        add(fields::TIMESTAMP, (self.timestamp != 0).then_some(Value::I64(self.timestamp)));
-        add(fields::EXPIRATION, (self.expiration > 0).then_some(Value::I64(self.expiration)));
+        add(
+            fields::TIMESTAMP,
+            (self.timestamp != 0).then_some(Value::I64(self.timestamp)),
+        );
+        add(
+            fields::EXPIRATION,
+            (self.expiration > 0).then_some(Value::I64(self.expiration)),
+        );
         add(Advice::HEADER, self.advice.map(Advice::into_value));
         let original = Some(&self.original_destination).filter(|parts| !parts.is_empty());
-        add(fields::ORIGINAL_DESTINATION, original.map(|parts| Value::Text(Address::list(parts).into())));
+        add(
+            fields::ORIGINAL_DESTINATION,
+            original.map(|parts| Value::Text(Address::list(parts).into())),
+        );
         let mut short = |name, mut text: Option<Bytes>| {
-            add(name, text.take_if(|text| text.len() > SHORT_BYTES_MAX).map(Value::Text));
+            add(
+                name,
+                text.take_if(|text| text.len() > SHORT_BYTES_MAX)
+                    .map(Value::Text),
+            );
             text
         };
-        let (correlation_id, kind) =
-            (short(fields::CORRELATION_ID, self.correlation_id), short(fields::TYPE, self.kind));
-        let reply_to = self
-            .reply_to
-            .map(|to| if to.kind == AddressKind::Queue { to.name.to_string() } else { to.to_string() });
+        let (correlation_id, kind) = (
+            short(fields::CORRELATION_ID, self.correlation_id),
+            short(fields::TYPE, self.kind),
+        );
+        let reply_to = self.reply_to.map(|to| {
+            if to.kind == AddressKind::Queue {
+                to.name.to_string()
+            } else {
+                to.to_string()
+            }
+        });
         if self.id.len().max(reply_to.as_ref().map_or(0, String::len)) > SHORT_BYTES_MAX {
-            return Err(refusal(format!("JMSMessageID and JMSReplyTo have at most {SHORT_BYTES_MAX} bytes")));
+            return Err(refusal(format!(
+                "JMSMessageID and JMSReplyTo have at most {SHORT_BYTES_MAX} bytes"
+            )));
         }
         let mut encoded = Vec::with_capacity(256);
         codec::write_table(&mut encoded, &headers);
@@ -155,11 +196,17 @@ impl JmsMessage {
             correlation_id,
             reply_to: reply_to.map(Bytes::from),
             message_id: Some(self.id),
-            timestamp: u64::try_from(self.timestamp / 1000).ok().filter(|seconds| *seconds > 0),
+            timestamp: u64::try_from(self.timestamp / 1000)
+                .ok()
+                .filter(|seconds| *seconds > 0),
             kind,
             ..Properties::default()
         };
-        Ok(Message { properties, body: self.body, ..Message::default() })
+        Ok(Message {
+            properties,
+            body: self.body,
+            ..Message::default()
+        })
     }
 }
 
@@ -169,11 +216,17 @@ fn is_reserved(name: &[u8]) -> bool {
 
 /// A message of AMQP or Kafka is text if it says so and is.
 fn kind_of_foreign(message: &Message) -> BodyKind {
-    let Properties { content_type, content_encoding, .. } = &message.properties;
+    let Properties {
+        content_type,
+        content_encoding,
+        ..
+    } = &message.properties;
     let content_type = String::from_utf8_lossy(content_type.as_deref().unwrap_or_default());
     let media = content_type.split(';').next().unwrap_or("").trim_ascii();
     let says_text = media.starts_with("text/") || media.ends_with("json") || media.ends_with("xml");
-    let is_plain = content_encoding.as_ref().is_none_or(|encoding| encoding.eq_ignore_ascii_case(b"utf-8"));
+    let is_plain = content_encoding
+        .as_ref()
+        .is_none_or(|encoding| encoding.eq_ignore_ascii_case(b"utf-8"));
     if says_text && is_plain && std::str::from_utf8(&message.body).is_ok() {
         BodyKind::Text
     } else {

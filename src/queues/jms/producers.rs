@@ -25,16 +25,23 @@ impl Producers {
     /// False if another connection has sent this message.
     pub fn admit(&mut self, producer: &[u8], sequence: i64, connection: ConnectionId) -> bool {
         self.sends += 1;
-        let new = Last { sequence, connection, sent_at: self.sends };
+        let new = Last {
+            sequence,
+            connection,
+            sent_at: self.sends,
+        };
         match self.last.get_mut(producer) {
-            Some(last) if last.connection != connection && sequence <= last.sequence => return false,
+            Some(last) if last.connection != connection && sequence <= last.sequence => {
+                return false;
+            }
             Some(last) => *last = new,
             None => drop(self.last.insert(Bytes::copy_from_slice(producer), new)),
         }
         if self.last.len() as u64 > PRODUCERS_MAX {
             let mut times = Vec::from_iter(self.last.values().map(|last| last.sent_at));
             times.sort_unstable();
-            self.last.retain(|_, last| last.sent_at >= times[times.len() / 2]);
+            self.last
+                .retain(|_, last| last.sent_at >= times[times.len() / 2]);
         }
         true
     }

@@ -70,16 +70,25 @@ enum Waiting {
 
 impl Management {
     /// Begins a request. `id` is a new number, which no other connection has.
-    pub fn request(&mut self, _now: Instant, id: ConnectionId, request: Request, queues: &mut Queues) {
+    pub fn request(
+        &mut self,
+        _now: Instant,
+        id: ConnectionId,
+        request: Request,
+        queues: &mut Queues,
+    ) {
         match self.answer(id, &request, queues) {
-            Ok(Answer::Begun(transfer)) => drop(self.waiting.insert(id, Waiting::Transfer(transfer))),
+            Ok(Answer::Begun(transfer)) => {
+                drop(self.waiting.insert(id, Waiting::Transfer(transfer)))
+            }
             Ok(Answer::Purged(response)) => {
                 queues.barrier(session_of(id), true);
                 self.waiting.insert(id, Waiting::Purge(response));
             }
             Ok(Answer::Changed(response)) if queues.connection(id).is_some() => {
                 queues.barrier(session_of(id), true);
-                self.waiting.insert(id, Waiting::Transfer(Transfer::Declare(response)));
+                self.waiting
+                    .insert(id, Waiting::Transfer(Transfer::Declare(response)));
             }
             Ok(Answer::Changed(response)) => self.finish(id, response, queues),
             Ok(Answer::Read(response)) | Err(response) => {
@@ -94,7 +103,9 @@ impl Management {
         let id = connection_of(&output);
         match self.waiting.get_mut(&id) {
             Some(Waiting::Transfer(transfer)) => {
-                let Some(response) = transfer.output(session_of(id), output, queues) else { return };
+                let Some(response) = transfer.output(session_of(id), output, queues) else {
+                    return;
+                };
                 if transfer.is_change() {
                     return self.finish(id, response, queues);
                 }
@@ -103,7 +114,9 @@ impl Management {
                 self.responses.push_back((id, response));
             }
             Some(Waiting::Purge(_)) => {
-                let Some(Waiting::Purge(response)) = self.waiting.remove(&id) else { return };
+                let Some(Waiting::Purge(response)) = self.waiting.remove(&id) else {
+                    return;
+                };
                 if self.blocked.is_some() && matches!(output, Output::Barrier(_)) {
                     queues.disconnect(id);
                     self.responses.push_back((id, response));
@@ -131,11 +144,19 @@ impl Management {
     }
 
     /// Sets the state of each connection that is not `running`.
-    pub fn set_connection_states(&mut self, states: impl Iterator<Item = (ConnectionId, &'static str)>) {
+    pub fn set_connection_states(
+        &mut self,
+        states: impl Iterator<Item = (ConnectionId, &'static str)>,
+    ) {
         self.connection_states = states.collect();
     }
 
-    fn answer(&self, id: ConnectionId, request: &Request, queues: &mut Queues) -> Result<Answer, Response> {
+    fn answer(
+        &self,
+        id: ConnectionId,
+        request: &Request,
+        queues: &mut Queues,
+    ) -> Result<Answer, Response> {
         let caller = Caller::log_in(request.login.as_ref(), queues)?;
         let url = Url::parse(&request.path)?;
         if request.method != "GET" && self.waiting.len() >= WAITING_MAX {
@@ -176,10 +197,16 @@ fn connection_of(output: &Output) -> ConnectionId {
 
 /// The session in which a request works.
 fn session_of(connection: ConnectionId) -> SessionId {
-    SessionId { connection, number: 1 }
+    SessionId {
+        connection,
+        number: 1,
+    }
 }
 
 /// The session that only waits for the commit, so that its barrier is not taken for one of the work.
 fn commit_of(connection: ConnectionId) -> SessionId {
-    SessionId { connection, number: 0 }
+    SessionId {
+        connection,
+        number: 0,
+    }
 }

@@ -24,14 +24,26 @@ pub fn exported_definitions(export: &Export) -> String {
 /// Adds the messages of a response of `POST /api/tabmq/queues/VHOST/NAME/read` to a queue.
 pub fn add_messages(export: &mut Export, queue: u64, response: &str) -> Result<(), String> {
     let response: Json = serde_json::from_str(response).map_err(|error| error.to_string())?;
-    for entry in response["messages"].as_array().ok_or("the response has no messages")? {
+    for entry in response["messages"]
+        .as_array()
+        .ok_or("the response has no messages")?
+    {
         let mut message = exact::message_of(Fields(entry)).map_err(|error| error.to_string())?;
         if entry["has_sections"] == true {
             // The export only counts this header.
-            message.properties.headers.get_or_insert_default().set(amqp1::SECTIONS, Value::Void);
+            message
+                .properties
+                .headers
+                .get_or_insert_default()
+                .set(amqp1::SECTIONS, Value::Void);
         }
         let id = entry["id"].as_u64().ok_or("a message has no id")?;
-        export.add(queue, MessageId(id), entry["expires_at"].as_u64().map(Instant), &message);
+        export.add(
+            queue,
+            MessageId(id),
+            entry["expires_at"].as_u64().map(Instant),
+            &message,
+        );
     }
     Ok(())
 }
@@ -70,11 +82,13 @@ fn contents(export: &Export, vhost: &Name) -> Json {
         merged(bindings::binding_definition(vhost, source, binding), more)
     });
     let permissions = all.permissions(vhost).map(|(user, permission)| {
-        let [configure, write, read] =
-            [Access::Configure, Access::Write, Access::Read].map(|access| permission.pattern(access));
+        let [configure, write, read] = [Access::Configure, Access::Write, Access::Read]
+            .map(|access| permission.pattern(access));
         json!({ "user": &**user, "configure": configure, "write": write, "read": read })
     });
-    let policies = all.policies(vhost).map(|(name, policy)| accounts::policy_json(vhost, name, policy));
+    let policies = all
+        .policies(vhost)
+        .map(|(name, policy)| accounts::policy_json(vhost, name, policy));
     let parameters = all.parameters(vhost);
     json!({
         "exchanges": Json::from_iter(exchanges),

@@ -45,10 +45,17 @@ pub fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<Answer> {
         }
         _ => change(method, path, call).map(|response| response.map(Answer::Changed)),
     };
-    if let (Some(Ok(_)), ("PUT", [list, ..]) | ("POST", [list @ "bindings", ..])) = (&answer, (method, path))
+    if let (Some(Ok(_)), ("PUT", [list, ..]) | ("POST", [list @ "bindings", ..])) =
+        (&answer, (method, path))
         && let Ok(body) = call.json()
     {
-        audit::fields(call.queues, list, &body, &[], &format_args!("a request to /api/{list}"));
+        audit::fields(
+            call.queues,
+            list,
+            &body,
+            &[],
+            &format_args!("a request to /api/{list}"),
+        );
     }
     answer.unwrap_or_else(|| {
         let has_only_post = matches!(
@@ -71,19 +78,34 @@ fn read(found: Json, call: &Call) -> Reply<Answer> {
 
 fn transfer(method: &str, path: &[&str], call: &mut Call) -> Option<Reply<Transfer>> {
     Some(match (method, path) {
-        ("POST", ["exchanges", vhost, name, "publish"]) => Transfer::publish(call, vhost, exchange(name)),
+        ("POST", ["exchanges", vhost, name, "publish"]) => {
+            Transfer::publish(call, vhost, exchange(name))
+        }
         ("POST", ["queues", vhost, name, "get"]) => Transfer::get(call, vhost, name),
         ("GET", ["tabmq", "queues", vhost, name, "messages"]) => {
             Transfer::browse(call, vhost, name, delivery_json)
         }
-        ("POST", ["tabmq", "queues", vhost, name, "retry"]) => Transfer::retry(call, vhost, name, move_back),
+        ("POST", ["tabmq", "queues", vhost, name, "retry"]) => {
+            Transfer::retry(call, vhost, name, move_back)
+        }
         ("POST", ["tabmq", "queues", vhost, name, "read"]) => {
             Inspection::read(call, vhost, name).map(Transfer::Inspect)
         }
-        ("POST", ["tabmq", "queues", vhost, name, "messages", id, how @ ("move" | "retry")]) => {
-            Inspection::move_one(call, vhost, name, id, *how == "retry").map(Transfer::Inspect)
+        (
+            "POST",
+            [
+                "tabmq",
+                "queues",
+                vhost,
+                name,
+                "messages",
+                id,
+                how @ ("move" | "retry"),
+            ],
+        ) => Inspection::move_one(call, vhost, name, id, *how == "retry").map(Transfer::Inspect),
+        ("POST", ["tabmq", "publish", vhost]) => {
+            Inspection::publish(call, vhost).map(Transfer::Inspect)
         }
-        ("POST", ["tabmq", "publish", vhost]) => Inspection::publish(call, vhost).map(Transfer::Inspect),
         ("GET", ["tabmq", "jms", "queues", name, "messages"]) => jms::messages::browse(call, name),
         ("POST", ["tabmq", "jms", "queues", name, "retry"]) => jms::messages::retry(call, name),
         ("GET", ["tabmq", "jms", "schedules"]) => jms::schedules::list(call),
@@ -107,7 +129,9 @@ fn get(path: &[&str], call: &Call) -> Option<Reply<Json>> {
         ["aliveness-test", vhost] => health::aliveness(call, vhost),
         ["healthchecks", "node", ..] => return health::check(call, &["is-in-service"]),
         ["health", "checks", ref check @ ..] => return health::check(call, check),
-        ["definitions" | "all-configuration"] | ["definitions", _] => export::definitions(call, within),
+        ["definitions" | "all-configuration"] | ["definitions", _] => {
+            export::definitions(call, within)
+        }
 
         ["vhosts"] => accounts::vhosts(call),
         ["vhosts", name] => accounts::vhost(call, name),
@@ -128,7 +152,9 @@ fn get(path: &[&str], call: &Call) -> Option<Reply<Json>> {
         ["queues", vhost, name] => topology::queue(call, vhost, name),
 
         ["bindings"] | ["bindings", _] => bindings::all(call, within),
-        ["exchanges", vhost, name, "bindings", "source"] => bindings::from(call, vhost, exchange(name)),
+        ["exchanges", vhost, name, "bindings", "source"] => {
+            bindings::from(call, vhost, exchange(name))
+        }
         ["exchanges", vhost, name, "bindings", "destination"] => {
             bindings::to(call, &ends(vhost, "", "e", name))
         }
@@ -136,9 +162,15 @@ fn get(path: &[&str], call: &Call) -> Option<Reply<Json>> {
         ["bindings", vhost, "e", source, kind @ ("q" | "e"), name] => {
             bindings::between(call, &ends(vhost, source, kind, name))
         }
-        ["bindings", vhost, "e", source, kind @ ("q" | "e"), name, key] => {
-            bindings::one(call, &ends(vhost, source, kind, name), key)
-        }
+        [
+            "bindings",
+            vhost,
+            "e",
+            source,
+            kind @ ("q" | "e"),
+            name,
+            key,
+        ] => bindings::one(call, &ends(vhost, source, kind, name), key),
 
         ["connections"] | ["vhosts", _, "connections"] => clients::connections(call, within),
         ["connections", "username", user] => clients::connections_of(call, user),
@@ -197,7 +229,9 @@ fn change(method: &str, path: &[&str], call: &mut Call) -> Option<Reply> {
         }
 
         ("PUT", ["exchanges", vhost, name]) => topology::put_exchange(call, vhost, exchange(name)),
-        ("DELETE", ["exchanges", vhost, name]) => topology::delete_exchange(call, vhost, exchange(name)),
+        ("DELETE", ["exchanges", vhost, name]) => {
+            topology::delete_exchange(call, vhost, exchange(name))
+        }
         ("PUT", ["queues", vhost, name]) => topology::put_queue(call, vhost, name),
         ("DELETE", ["queues", vhost, name]) => topology::delete_queue(call, vhost, name),
         ("DELETE", ["queues", vhost, name, "contents"]) => topology::purge(call, vhost, name),
@@ -205,9 +239,18 @@ fn change(method: &str, path: &[&str], call: &mut Call) -> Option<Reply> {
         ("POST", ["bindings", vhost, "e", source, kind @ ("q" | "e"), name]) => {
             bindings::post(call, &ends(vhost, source, kind, name))
         }
-        ("DELETE", ["bindings", vhost, "e", source, kind @ ("q" | "e"), name, key]) => {
-            bindings::delete(call, &ends(vhost, source, kind, name), key)
-        }
+        (
+            "DELETE",
+            [
+                "bindings",
+                vhost,
+                "e",
+                source,
+                kind @ ("q" | "e"),
+                name,
+                key,
+            ],
+        ) => bindings::delete(call, &ends(vhost, source, kind, name), key),
 
         ("DELETE", ["connections", "username", user]) => clients::close_all_of(call, user),
         ("DELETE", ["connections", name]) => clients::close(call, name),
@@ -215,8 +258,12 @@ fn change(method: &str, path: &[&str], call: &mut Call) -> Option<Reply> {
         ("DELETE", ["tabmq", "queues", vhost, name, "messages", id]) => {
             inspect::delete(call, vhost, name, id)
         }
-        ("PUT", ["tabmq", "jms", "queues", name]) => jms::destinations::put(call, AddressKind::Queue, name),
-        ("PUT", ["tabmq", "jms", "topics", name]) => jms::destinations::put(call, AddressKind::Topic, name),
+        ("PUT", ["tabmq", "jms", "queues", name]) => {
+            jms::destinations::put(call, AddressKind::Queue, name)
+        }
+        ("PUT", ["tabmq", "jms", "topics", name]) => {
+            jms::destinations::put(call, AddressKind::Topic, name)
+        }
         ("DELETE", ["tabmq", "jms", "topics", name]) => jms::destinations::delete_topic(call, name),
         ("DELETE", ["tabmq", "jms", "schedules", job]) => jms::schedules::delete(call, job),
         _ => return None,
@@ -230,6 +277,14 @@ fn exchange(name: &str) -> &str {
 
 fn ends<'a>(vhost: &'a str, source: &'a str, kind: &str, name: &str) -> Ends<'a> {
     use tabmq_queues::Destination::{Exchange, Queue};
-    let destination = if kind == "q" { Queue(name.into()) } else { Exchange(exchange(name).into()) };
-    Ends { vhost, source: exchange(source), destination }
+    let destination = if kind == "q" {
+        Queue(name.into())
+    } else {
+        Exchange(exchange(name).into())
+    };
+    Ends {
+        vhost,
+        source: exchange(source),
+        destination,
+    }
 }

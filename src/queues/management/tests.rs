@@ -13,8 +13,8 @@ mod topic_permissions;
 use serde_json::Value as Json;
 use tabmq_base::time::Instant;
 use tabmq_queues::{
-    Client, ConnectionId, ConsumerSpec, Options, Output, Queues, Record, SessionId, Table, TopicRequest,
-    Value,
+    Client, ConnectionId, ConsumerSpec, Options, Output, Queues, Record, SessionId, Table,
+    TopicRequest, Value,
 };
 
 use crate::{Management, Request};
@@ -40,12 +40,21 @@ impl Server {
     }
 
     fn loading(journal: Vec<Record>, cache_bytes: usize) -> Self {
-        let mut queues = Queues::new(Instant(0), Options { seed: 1, cache_bytes });
+        let mut queues = Queues::new(
+            Instant(0),
+            Options {
+                seed: 1,
+                cache_bytes,
+            },
+        );
         for (offset, record) in (0..).zip(&journal) {
             queues.load(offset, record.clone()).unwrap();
         }
         queues.loaded(Instant(0)).unwrap();
-        let (management, login) = (Management::default(), Some(("guest".into(), "guest".into())));
+        let (management, login) = (
+            Management::default(),
+            Some(("guest".into(), "guest".into())),
+        );
         let mut server = Self {
             queues,
             management,
@@ -66,22 +75,42 @@ impl Server {
     /// `line`: the method, the path after `/api/`, and the body, with spaces between them.
     fn begin(&mut self, line: &str) {
         let mut parts = line.splitn(3, ' ').map(str::to_owned);
-        let (method, path) = (parts.next().unwrap(), format!("/api/{}", parts.next().unwrap()));
-        let request =
-            Request { method, path, body: parts.next().unwrap_or_default(), login: self.login.clone() };
+        let (method, path) = (
+            parts.next().unwrap(),
+            format!("/api/{}", parts.next().unwrap()),
+        );
+        let request = Request {
+            method,
+            path,
+            body: parts.next().unwrap_or_default(),
+            login: self.login.clone(),
+        };
         self.next += 1;
-        self.management.request(Instant(0), ConnectionId(self.next), request, &mut self.queues);
+        self.management.request(
+            Instant(0),
+            ConnectionId(self.next),
+            request,
+            &mut self.queues,
+        );
         self.run();
     }
 
     fn request(&mut self, line: &str) -> (u16, Json) {
         self.begin(line);
-        let (id, response) =
-            self.management.pop_response().unwrap_or_else(|| panic!("no response to {line}"));
+        let (id, response) = self
+            .management
+            .pop_response()
+            .unwrap_or_else(|| panic!("no response to {line}"));
         assert_eq!((id.0, self.management.pop_response()), (self.next, None));
-        assert!(self.queues.connection(id).is_none() && self.management.waiting.is_empty(), "{line}");
-        let body =
-            if response.body.is_empty() { Json::Null } else { serde_json::from_str(&response.body).unwrap() };
+        assert!(
+            self.queues.connection(id).is_none() && self.management.waiting.is_empty(),
+            "{line}"
+        );
+        let body = if response.body.is_empty() {
+            Json::Null
+        } else {
+            serde_json::from_str(&response.body).unwrap()
+        };
         (response.status, body)
     }
 
@@ -100,9 +129,16 @@ impl Server {
             let (expected_status, expected) = expected.split_once(' ').unwrap_or((expected, ""));
             assert_eq!(status.to_string(), expected_status, "{request}: {body}");
             if expected.starts_with(['{', '[']) {
-                assert_eq!(body, serde_json::from_str::<Json>(expected).unwrap(), "{request}");
+                assert_eq!(
+                    body,
+                    serde_json::from_str::<Json>(expected).unwrap(),
+                    "{request}"
+                );
             } else {
-                assert!(body["reason"].as_str().unwrap_or("").contains(expected), "{request}: {body}");
+                assert!(
+                    body["reason"].as_str().unwrap_or("").contains(expected),
+                    "{request}: {body}"
+                );
             }
         }
     }
@@ -115,7 +151,10 @@ impl Server {
 
     /// A client in `/` with one channel. Its port is its number.
     fn connect(&mut self, number: u64, user: &str) -> SessionId {
-        let session = SessionId { connection: ConnectionId(number), number: 1 };
+        let session = SessionId {
+            connection: ConnectionId(number),
+            number: 1,
+        };
         let client = Client {
             vhost: "/".into(),
             user: user.into(),
@@ -130,7 +169,11 @@ impl Server {
     }
 
     fn consume(&mut self, session: SessionId, queue: &str, prefetch: u32) {
-        let spec = ConsumerSpec { tag: "tag".into(), prefetch, ..ConsumerSpec::default() };
+        let spec = ConsumerSpec {
+            tag: "tag".into(),
+            prefetch,
+            ..ConsumerSpec::default()
+        };
         let consumer = self.queues.consume(session, queue, spec).unwrap();
         self.queues.start(consumer);
         self.run();
@@ -154,7 +197,8 @@ impl Server {
                 for (offset, record) in (0..).zip(&self.journal).skip(from as usize).take(4) {
                     self.queues.read(offset, record.clone());
                 }
-                self.queues.read_range(from..(from + 4).min(self.journal.len() as i64));
+                self.queues
+                    .read_range(from..(from + 4).min(self.journal.len() as i64));
             } else if let Some(request) = self.queues.pop_topic_request() {
                 match request {
                     TopicRequest::Create { id, topic, .. } if &*topic == "refused" => {

@@ -54,7 +54,11 @@ impl Reader {
 
     /// So many bytes.
     pub fn raw(&mut self, length: usize) -> Result<Bytes, Broken> {
-        if length > self.0.len() { Err(CUT) } else { Ok(self.0.split_to(length)) }
+        if length > self.0.len() {
+            Err(CUT)
+        } else {
+            Ok(self.0.split_to(length))
+        }
     }
 
     /// An i32, and so many bytes.
@@ -76,7 +80,9 @@ impl Reader {
 
     /// `s`, as text.
     pub fn text(&mut self) -> Result<Option<String>, Broken> {
-        Ok(self.string()?.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
+        Ok(self
+            .string()?
+            .map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
     }
 
     /// `x`.
@@ -158,7 +164,9 @@ impl Writer<'_> {
     pub fn utf(&mut self, utf8: &[u8]) -> &mut Self {
         let modified = text::to_modified(utf8);
         let is_start = |at: &usize| modified.get(*at).is_none_or(|byte| byte & 0xc0 != 0x80);
-        let length = (0..=modified.len().min(u16::MAX.into())).rfind(is_start).unwrap_or(0);
+        let length = (0..=modified.len().min(u16::MAX.into()))
+            .rfind(is_start)
+            .unwrap_or(0);
         self.0.put_u16(length as u16);
         self.0.put_slice(&modified[..length]);
         self

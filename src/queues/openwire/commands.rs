@@ -44,10 +44,16 @@ impl OpenWire {
                 reply.closes = true;
                 Ok(Ok(()))
             }
-            _ if client.lacks_password() => Ok(reply.deny(Error::new("User is not authenticated."))),
-            types::MESSAGE..=types::BLOB_MESSAGE => {
-                Ok(self.send(message::read(from, kind)?, wants_response, reply, client, context))
+            _ if client.lacks_password() => {
+                Ok(reply.deny(Error::new("User is not authenticated.")))
             }
+            types::MESSAGE..=types::BLOB_MESSAGE => Ok(self.send(
+                message::read(from, kind)?,
+                wants_response,
+                reply,
+                client,
+                context,
+            )),
             types::MESSAGE_ACK => self.acknowledge(from, client, context),
             types::CONSUMER_INFO => self.subscribe(from, client, context),
             types::PRODUCER_INFO => self.add_producer(from, client, context),
@@ -56,27 +62,43 @@ impl OpenWire {
             types::DESTINATION_INFO => {
                 from.skip("o")?;
                 let (parts, is_removed) = (ids::read_destination(from)?, from.bool()?);
-                let change = if is_removed { Client::remove_destination } else { Client::add_destination };
-                Ok(parts.iter().try_for_each(|part| change(client, part, context)))
+                let change = if is_removed {
+                    Client::remove_destination
+                } else {
+                    Client::add_destination
+                };
+                Ok(parts
+                    .iter()
+                    .try_for_each(|part| change(client, part, context)))
             }
             types::REMOVE_SUBSCRIPTION_INFO => {
                 from.skip("o")?;
-                let (name, client_id) = (from.text()?.unwrap_or_default(), from.text()?.unwrap_or_default());
+                let (name, client_id) = (
+                    from.text()?.unwrap_or_default(),
+                    from.text()?.unwrap_or_default(),
+                );
                 Ok(client.remove_subscription(&client_id, &name, context))
             }
             types::CONSUMER_CONTROL => {
                 from.skip("ob")?;
-                let (id, prefetch) = (Id::read(from, types::CONSUMER_ID)?, from.int()?.max(0) as u32);
-                self.consumers.get(&id).inspect(|number| client.set_prefetch(**number, prefetch, context));
+                let (id, prefetch) = (
+                    Id::read(from, types::CONSUMER_ID)?,
+                    from.int()?.max(0) as u32,
+                );
+                self.consumers
+                    .get(&id)
+                    .inspect(|number| client.set_prefetch(**number, prefetch, context));
                 Ok(Ok(()))
             }
             types::MESSAGE_PULL => {
                 let id = Id::read(from, types::CONSUMER_ID)?;
                 from.skip("o")?;
                 let timeout = from.long()?;
-                let until =
-                    (timeout != 0).then(|| context.now + Duration::from_millis(timeout.max(0) as u64));
-                self.consumers.get(&id).inspect(|number| client.pull(**number, until, context));
+                let until = (timeout != 0)
+                    .then(|| context.now + Duration::from_millis(timeout.max(0) as u64));
+                self.consumers
+                    .get(&id)
+                    .inspect(|number| client.pull(**number, until, context));
                 Ok(Ok(()))
             }
             types::SESSION_INFO
@@ -95,8 +117,10 @@ impl OpenWire {
         client: &mut Client,
         context: &mut Context,
     ) -> Handled {
-        let (id, client_id) =
-            (Id::read(from, types::CONNECTION_ID)?.detached(), from.text()?.unwrap_or_default());
+        let (id, client_id) = (
+            Id::read(from, types::CONNECTION_ID)?.detached(),
+            from.text()?.unwrap_or_default(),
+        );
         let (password, user) = (from.text()?.unwrap_or_default(), from.text()?);
         from.skip("abbb")?;
         self.is_fault_tolerant = from.bool()?;
@@ -106,13 +130,25 @@ impl OpenWire {
             return Ok(reply.deny(error));
         }
         let user = user.unwrap_or_default();
-        Ok(client
-            .connect(Login { protocol: "OpenWire", client_id, user, token: Some(id.connection) }, context))
+        Ok(client.connect(
+            Login {
+                protocol: "OpenWire",
+                client_id,
+                user,
+                token: Some(id.connection),
+            },
+            context,
+        ))
     }
 
     fn send(
         &mut self,
-        Sent { producer, transaction, size, sending }: Sent,
+        Sent {
+            producer,
+            transaction,
+            size,
+            sending,
+        }: Sent,
         wants_response: bool,
         reply: &mut Reply,
         client: &mut Client,
@@ -134,10 +170,18 @@ impl OpenWire {
         result
     }
 
-    fn acknowledge(&mut self, from: &mut Reader, client: &mut Client, context: &mut Context) -> Handled {
+    fn acknowledge(
+        &mut self,
+        from: &mut Reader,
+        client: &mut Client,
+        context: &mut Context,
+    ) -> Handled {
         from.skip("o")?;
-        let (transaction, consumer, kind) =
-            (ids::read_transaction(from)?, Id::read(from, types::CONSUMER_ID)?, from.byte()?);
+        let (transaction, consumer, kind) = (
+            ids::read_transaction(from)?,
+            Id::read(from, types::CONSUMER_ID)?,
+            from.byte()?,
+        );
         let (first, last) = (MessageId::read(from)?, MessageId::read(from)?);
         from.skip("i")?;
         let verdict = match kind {
@@ -172,7 +216,12 @@ impl OpenWire {
         Ok(client.settle(number, sequences, verdict, transaction, context))
     }
 
-    fn subscribe(&mut self, from: &mut Reader, client: &mut Client, context: &mut Context) -> Handled {
+    fn subscribe(
+        &mut self,
+        from: &mut Reader,
+        client: &mut Client,
+        context: &mut Context,
+    ) -> Handled {
         let (id, is_browser) = (Id::read(from, types::CONSUMER_ID)?.detached(), from.bool()?);
         let (parts, prefetch) = (ids::read_destination(from)?, from.int()?.max(0) as u32);
         let has_pending_limit = from.int()? > 0;
@@ -181,11 +230,14 @@ impl OpenWire {
         from.skip("s")?;
         let (durable, no_local, is_exclusive) = (from.text()?, from.bool()?, from.bool()?);
         let (is_retroactive, priority) = (from.bool()?, from.byte()? as i8);
-        for (option, is_set) in
-            [("maximumPendingMessageLimit", has_pending_limit), ("retroactive", is_retroactive)]
-        {
+        for (option, is_set) in [
+            ("maximumPendingMessageLimit", has_pending_limit),
+            ("retroactive", is_retroactive),
+        ] {
             if is_set {
-                context.queues.ignore_setting(Place::OpenWire, option, &"an OpenWire consumer");
+                context
+                    .queues
+                    .ignore_setting(Place::OpenWire, option, &"an OpenWire consumer");
             }
         }
         if self.consumers.contains_key(&id) {
@@ -210,17 +262,30 @@ impl OpenWire {
         }))
     }
 
-    fn add_producer(&mut self, from: &mut Reader, client: &mut Client, context: &mut Context) -> Handled {
-        let (id, parts) = (Id::read(from, types::PRODUCER_ID)?, ids::read_destination(from)?);
+    fn add_producer(
+        &mut self,
+        from: &mut Reader,
+        client: &mut Client,
+        context: &mut Context,
+    ) -> Handled {
+        let (id, parts) = (
+            Id::read(from, types::PRODUCER_ID)?,
+            ids::read_destination(from)?,
+        );
         from.skip("ab")?;
         if from.int()? > 0 {
             if self.windows.len() >= OBJECTS_MAX {
-                return Ok(Err(Exception::ResourceAllocation
-                    .because(format!("The limit of {OBJECTS_MAX} producers with a window is reached"))));
+                return Ok(Err(Exception::ResourceAllocation.because(format!(
+                    "The limit of {OBJECTS_MAX} producers with a window is reached"
+                ))));
             }
             self.windows.insert(id.detached());
         }
-        Ok(if parts.is_empty() { Ok(()) } else { client.use_destinations(&parts, context) })
+        Ok(if parts.is_empty() {
+            Ok(())
+        } else {
+            client.use_destinations(&parts, context)
+        })
     }
 
     /// Ends a consumer, a producer, a session or the connection.
@@ -243,10 +308,20 @@ impl OpenWire {
             }
             types::CONSUMER_ID => vec![id],
             types::SESSION_ID => {
-                self.windows.retain(|producer| producer.session != id.session);
-                let from_first =
-                    self.consumers.range(Id { value: i64::MIN, ..id.clone() }..).map(|(id, _)| id.clone());
-                from_first.take_while(|consumer| consumer.session == id.session).collect()
+                self.windows
+                    .retain(|producer| producer.session != id.session);
+                let from_first = self
+                    .consumers
+                    .range(
+                        Id {
+                            value: i64::MIN,
+                            ..id.clone()
+                        }..,
+                    )
+                    .map(|(id, _)| id.clone());
+                from_first
+                    .take_while(|consumer| consumer.session == id.session)
+                    .collect()
             }
             _ => self.consumers.keys().cloned().collect(),
         };
@@ -265,13 +340,15 @@ impl OpenWire {
 fn transaction(from: &mut Reader, client: &mut Client, context: &mut Context) -> Handled {
     from.skip("o")?;
     let (name, kind) = (ids::read_transaction(from)?, from.byte()?);
-    Ok(name.unwrap_or_else(|| Err(ids::no_xa())).and_then(|name| match kind {
-        BEGIN => client.begin(name.as_bytes()),
-        COMMIT => client.commit(name.as_bytes(), context),
-        // After a reconnect the client also rolls back what the server has forgotten.
-        ROLLBACK => client.rollback(name.as_bytes(), context).or(Ok(())),
-        _ => Err(ids::no_xa()),
-    }))
+    Ok(name
+        .unwrap_or_else(|| Err(ids::no_xa()))
+        .and_then(|name| match kind {
+            BEGIN => client.begin(name.as_bytes()),
+            COMMIT => client.commit(name.as_bytes(), context),
+            // After a reconnect the client also rolls back what the server has forgotten.
+            ROLLBACK => client.rollback(name.as_bytes(), context).or(Ok(())),
+            _ => Err(ids::no_xa()),
+        }))
 }
 
 /// A throwable, as Java prints it.
@@ -280,5 +357,9 @@ fn read_cause(from: &mut Reader) -> Result<Option<Bytes>, Broken> {
         return Ok(None);
     }
     let parts = [from.text()?, from.text()?];
-    Ok(Some(Vec::from_iter(parts.into_iter().flatten()).join(": ").into()))
+    Ok(Some(
+        Vec::from_iter(parts.into_iter().flatten())
+            .join(": ")
+            .into(),
+    ))
 }

@@ -22,9 +22,14 @@ pub(crate) fn read_offer(from: &mut Reader) -> Result<Duration, Broken> {
     if from.int()? < VERSIONS.0 {
         return Err(Broken("OpenWire's versions before 10 are not supported"));
     }
-    let options = from.bytes()?.map(|map| properties::read(&mut Reader(map))).transpose()?;
+    let options = from
+        .bytes()?
+        .map(|map| properties::read(&mut Reader(map)))
+        .transpose()?;
     let silence = options.and_then(|options| options.get(SILENCE)?.as_integer());
-    Ok(Duration::from_millis(silence.unwrap_or(0).clamp(0, SILENCE_MS_MAX) as u64))
+    Ok(Duration::from_millis(
+        silence.unwrap_or(0).clamp(0, SILENCE_MS_MAX) as u64,
+    ))
 }
 
 pub(crate) fn write_offer(to: &mut Vec<u8>) {
@@ -38,13 +43,17 @@ pub(crate) fn write_offer(to: &mut Vec<u8>) {
     ]);
     Writer::frame(to, types::WIRE_FORMAT_INFO, |to| {
         to.0.extend_from_slice(MAGIC);
-        to.int(VERSIONS.1).byte(true).sized(|to| properties::write(to, &options));
+        to.int(VERSIONS.1)
+            .byte(true)
+            .sized(|to| properties::write(to, &options));
     });
 }
 
 pub(crate) fn write_broker_info(to: &mut Vec<u8>) {
     Writer::frame(to, types::BROKER_INFO, |to| {
-        to.zeros("ib").object(types::BROKER_ID).string(Some(b"ID:tabmq"));
+        to.zeros("ib")
+            .object(types::BROKER_ID)
+            .string(Some(b"ID:tabmq"));
         to.zeros("sa").string(Some(b"localhost")).zeros("bbbbblss");
     });
 }

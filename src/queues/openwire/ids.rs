@@ -21,8 +21,9 @@ impl Id {
     /// The fields of an object of this type. A session's id has no value, and a connection's no session.
     pub fn read_fields(from: &mut Reader, kind: u8) -> Result<Self, Broken> {
         let connection = from.string()?.filter(|id| id.len() <= CONNECTION_BYTES_MAX);
-        let connection =
-            connection.ok_or(Broken("A connection's id is missing, or longer than 200 bytes"))?;
+        let connection = connection.ok_or(Broken(
+            "A connection's id is missing, or longer than 200 bytes",
+        ))?;
         let (session, value) = match kind {
             types::CONNECTION_ID => (0, 0),
             types::SESSION_ID => (from.long()?, 0),
@@ -33,30 +34,52 @@ impl Id {
             }
             _ => return Err(Broken("A field has an object of another type")),
         };
-        Ok(Self { connection, session, value })
+        Ok(Self {
+            connection,
+            session,
+            value,
+        })
     }
 
     /// An `o` of this type, which must be present.
     pub fn read(from: &mut Reader, kind: u8) -> Result<Self, Broken> {
-        if from.expect(kind)? { Self::read_fields(from, kind) } else { Err(Broken("An id is missing")) }
+        if from.expect(kind)? {
+            Self::read_fields(from, kind)
+        } else {
+            Err(Broken("An id is missing"))
+        }
     }
 
     /// A copy that holds on to no frame.
     pub fn detached(&self) -> Self {
-        Self { connection: Bytes::copy_from_slice(&self.connection), ..*self }
+        Self {
+            connection: Bytes::copy_from_slice(&self.connection),
+            ..*self
+        }
     }
 
     pub fn write_consumer(&self, to: &mut Writer) {
-        to.object(types::CONSUMER_ID).string(Some(&self.connection)).long(self.session).long(self.value);
+        to.object(types::CONSUMER_ID)
+            .string(Some(&self.connection))
+            .long(self.session)
+            .long(self.value);
     }
 
     pub fn write_producer(&self, to: &mut Writer) {
-        to.object(types::PRODUCER_ID).string(Some(&self.connection)).long(self.value).long(self.session);
+        to.object(types::PRODUCER_ID)
+            .string(Some(&self.connection))
+            .long(self.value)
+            .long(self.session);
     }
 
     /// As Java prints it.
     pub fn text(&self) -> String {
-        format!("{}:{}:{}", String::from_utf8_lossy(&self.connection), self.session, self.value)
+        format!(
+            "{}:{}:{}",
+            String::from_utf8_lossy(&self.connection),
+            self.session,
+            self.value
+        )
     }
 }
 
@@ -81,7 +104,12 @@ impl MessageId {
         let (sequence, dispatch) = (from.long()?, from.long()? as u64);
         let producer_bytes = if given.is_some() { 0 } else { producer.len() };
         let text = given.unwrap_or_else(|| format!("{producer}:{sequence}").into());
-        Ok(Some(Self { text, producer_bytes, sequence, dispatch }))
+        Ok(Some(Self {
+            text,
+            producer_bytes,
+            sequence,
+            dispatch,
+        }))
     }
 
     /// Its producer, and its number there.
@@ -98,11 +126,20 @@ pub(crate) fn parse_message_id(id: &Bytes) -> Option<(Id, i64)> {
     let mut parts = text.rsplitn(4, ':');
     let mut number = || {
         let part = parts.next()?;
-        part.parse::<i64>().ok().filter(|number| number.to_string() == part)
+        part.parse::<i64>()
+            .ok()
+            .filter(|number| number.to_string() == part)
     };
     let (sequence, value, session) = (number()?, number()?, number()?);
     let connection = id.slice_ref(parts.next()?.as_bytes());
-    (sequence >= 0).then_some((Id { connection, session, value }, sequence))
+    (sequence >= 0).then_some((
+        Id {
+            connection,
+            session,
+            value,
+        },
+        sequence,
+    ))
 }
 
 /// A transaction's name; an error for one of XA.
@@ -110,8 +147,12 @@ pub(crate) fn read_transaction(from: &mut Reader) -> Result<Option<Result<String
     match from.object()? {
         None => Ok(None),
         Some(types::LOCAL_TRANSACTION_ID) => {
-            let (value, Id { connection, .. }) = (from.long()?, Id::read(from, types::CONNECTION_ID)?);
-            Ok(Some(Ok(format!("TX:{}:{value}", String::from_utf8_lossy(&connection)))))
+            let (value, Id { connection, .. }) =
+                (from.long()?, Id::read(from, types::CONNECTION_ID)?);
+            Ok(Some(Ok(format!(
+                "TX:{}:{value}",
+                String::from_utf8_lossy(&connection)
+            ))))
         }
         Some(types::XA_TRANSACTION_ID) => from.skip("ixx").map(|()| Some(Err(no_xa()))),
         Some(_) => Err(Broken("A field has an object of another type")),
@@ -124,10 +165,15 @@ pub(crate) fn no_xa() -> Error {
 
 /// The parts of a destination; none if it is not present.
 pub(crate) fn read_destination(from: &mut Reader) -> Result<Vec<Address>, Broken> {
-    let Some(kind) = from.object()? else { return Ok(Vec::new()) };
+    let Some(kind) = from.object()? else {
+        return Ok(Vec::new());
+    };
     let kind = AddressKind::ALL.get(usize::from(kind.wrapping_sub(types::QUEUE)));
     let kind = kind.ok_or(Broken("A field has an object of another type"))?;
-    Ok(Address::parse_list(&from.text()?.unwrap_or_default(), *kind))
+    Ok(Address::parse_list(
+        &from.text()?.unwrap_or_default(),
+        *kind,
+    ))
 }
 
 pub(crate) fn write_destination(to: &mut Writer, parts: &[Address]) {
@@ -139,5 +185,6 @@ pub(crate) fn write_destination(to: &mut Writer, parts: &[Address]) {
         [only] => (only.name.clone(), only.kind),
         [first, ..] => (Address::list(parts).into(), first.kind),
     };
-    to.object(types::QUEUE + kind as u8).string(Some(name.as_bytes()));
+    to.object(types::QUEUE + kind as u8)
+        .string(Some(name.as_bytes()));
 }

@@ -28,8 +28,12 @@ pub(crate) struct Sent {
 /// Reads the fields after the command's id and flag.
 pub(crate) fn read(from: &mut Reader, kind: u8) -> Result<Sent, Broken> {
     let bytes = from.0.len();
-    let (producer, to) = (Id::read(from, types::PRODUCER_ID)?, ids::read_destination(from)?);
-    let (transaction, original_destination) = (ids::read_transaction(from)?, ids::read_destination(from)?);
+    let (producer, to) = (
+        Id::read(from, types::PRODUCER_ID)?,
+        ids::read_destination(from)?,
+    );
+    let (transaction, original_destination) =
+        (ids::read_transaction(from)?, ids::read_destination(from)?);
     let id = MessageId::read(from)?.ok_or(Broken("An id is missing"))?;
     from.skip("o")?;
     let (group, group_sequence) = (from.string()?, from.int()?);
@@ -57,18 +61,39 @@ pub(crate) fn read(from: &mut Reader, kind: u8) -> Result<Sent, Broken> {
             )));
         }
         if !encoded.is_empty() {
-            message.properties = properties::read(&mut Reader(encoded)).map_err(|why| malformed(why.0))?;
+            message.properties =
+                properties::read(&mut Reader(encoded)).map_err(|why| malformed(why.0))?;
         }
-        group.inspect(|name| message.properties.set(fields::GROUP_ID, Value::Text(name.clone())));
+        group.inspect(|name| {
+            message
+                .properties
+                .set(fields::GROUP_ID, Value::Text(name.clone()))
+        });
         if group_sequence != 0 {
-            message.properties.set(fields::GROUP_SEQUENCE, Value::I32(group_sequence));
+            message
+                .properties
+                .set(fields::GROUP_SEQUENCE, Value::I32(group_sequence));
         }
-        Ok(Sending { to, bytes: bytes.max(message.body.len()), message, producer: id.origin() })
+        Ok(Sending {
+            to,
+            bytes: bytes.max(message.body.len()),
+            message,
+            producer: id.origin(),
+        })
     };
-    Ok(Sent { producer, transaction, size, sending: complete() })
+    Ok(Sent {
+        producer,
+        transaction,
+        size,
+        sending: complete(),
+    })
 }
 
-fn read_body(kind: u8, content: Option<Bytes>, is_compressed: bool) -> Result<(BodyKind, Bytes), Error> {
+fn read_body(
+    kind: u8,
+    content: Option<Bytes>,
+    is_compressed: bool,
+) -> Result<(BodyKind, Bytes), Error> {
     let content = match content.filter(|content| !content.is_empty()) {
         // These have their length before them. The client deflates its whole buffer, which is longer.
         Some(content) if is_compressed && kind == types::BYTES_MESSAGE => {
@@ -80,7 +105,8 @@ fn read_body(kind: u8, content: Option<Bytes>, is_compressed: bool) -> Result<(B
     };
     let body_kind = match kind {
         types::TEXT_MESSAGE => {
-            let Some(content) = content.filter(|content| content[..] != (-1_i32).to_be_bytes()) else {
+            let Some(content) = content.filter(|content| content[..] != (-1_i32).to_be_bytes())
+            else {
                 return Ok((BodyKind::NoText, Bytes::new()));
             };
             return Ok((
@@ -101,9 +127,14 @@ fn read_body(kind: u8, content: Option<Bytes>, is_compressed: bool) -> Result<(B
 fn inflate(deflated: &[u8], length: u64) -> Result<Bytes, Error> {
     // A text's length stands before it.
     let (mut content, most) = (Vec::new(), BODY_BYTES_MAX + 4);
-    match ZlibDecoder::new(deflated).take(length.min(most as u64 + 1)).read_to_end(&mut content) {
+    match ZlibDecoder::new(deflated)
+        .take(length.min(most as u64 + 1))
+        .read_to_end(&mut content)
+    {
         Ok(length) if length <= most => Ok(content.into()),
-        Ok(_) => Err(Error::new(format!("message size is larger than configured max size {BODY_BYTES_MAX}"))),
+        Ok(_) => Err(Error::new(format!(
+            "message size is larger than configured max size {BODY_BYTES_MAX}"
+        ))),
         Err(_) => Err(damaged()),
     }
 }
@@ -132,15 +163,28 @@ pub(crate) fn write_dispatch(to: &mut Vec<u8>, consumer: &Id, dispatch: Option<D
 }
 
 fn write_message(to: &mut Writer, dispatch: Dispatch) {
-    let Dispatch { mut message, sequence, destination, number, redeliveries, is_first_of_group, .. } =
-        dispatch;
+    let Dispatch {
+        mut message,
+        sequence,
+        destination,
+        number,
+        redeliveries,
+        is_first_of_group,
+        ..
+    } = dispatch;
     let parsed = ids::parse_message_id(&message.id);
     let given_id = parsed.is_none().then_some(&message.id[..]);
-    let (producer, produced) =
-        parsed.or_else(|| ids::parse_message_id(&fields::message_id(number).into())).unwrap_or_default();
-    let group = message.properties.remove(fields::GROUP_ID).map(|name| name.to_string());
-    let group_sequence =
-        message.properties.remove(fields::GROUP_SEQUENCE).and_then(|it| it.to_string().parse().ok());
+    let (producer, produced) = parsed
+        .or_else(|| ids::parse_message_id(&fields::message_id(number).into()))
+        .unwrap_or_default();
+    let group = message
+        .properties
+        .remove(fields::GROUP_ID)
+        .map(|name| name.to_string());
+    let group_sequence = message
+        .properties
+        .remove(fields::GROUP_SEQUENCE)
+        .and_then(|it| it.to_string().parse().ok());
     to.object(match message.body_kind {
         BodyKind::None => types::MESSAGE,
         BodyKind::Text | BodyKind::NoText => types::TEXT_MESSAGE,
@@ -154,7 +198,8 @@ fn write_message(to: &mut Writer, dispatch: Dispatch) {
     ids::write_destination(to.zeros("o"), &message.original_destination);
     producer.write_producer(to.object(types::MESSAGE_ID).string(given_id));
     to.long(produced).long(sequence as i64).zeros("o");
-    to.string(group.as_ref().map(String::as_bytes)).int(group_sequence.unwrap_or(0));
+    to.string(group.as_ref().map(String::as_bytes))
+        .int(group_sequence.unwrap_or(0));
     to.string(message.correlation_id.as_deref())
         .byte(message.is_persistent)
         .long(message.expiration)
@@ -162,27 +207,41 @@ fn write_message(to: &mut Writer, dispatch: Dispatch) {
     ids::write_destination(to, message.reply_to.as_slice());
     to.long(message.timestamp).string(message.kind.as_deref());
     match message.body_kind {
-        BodyKind::Text => {
-            to.byte(true).sized(|to| _ = to.sized(|to| to.0.put_slice(&text::to_modified(&message.body))))
-        }
+        BodyKind::Text => to
+            .byte(true)
+            .sized(|to| _ = to.sized(|to| to.0.put_slice(&text::to_modified(&message.body)))),
         _ if message.body.is_empty() => to.zeros("x"),
         _ => to.byte(true).sized(|to| to.0.put_slice(&message.body)),
     };
     match message.properties.0.is_empty() {
         true => to.zeros("x"),
-        false => to.byte(true).sized(|to| properties::write(to, &message.properties)),
+        false => to
+            .byte(true)
+            .sized(|to| properties::write(to, &message.properties)),
     };
     write_advice(to, message.advice);
-    to.zeros("ob").int(redeliveries as i32).zeros("alsbball").byte(is_first_of_group);
+    to.zeros("ob")
+        .int(redeliveries as i32)
+        .zeros("alsbball")
+        .byte(is_first_of_group);
 }
 
 /// The structure of an advisory: the command that has caused it.
 fn write_advice(to: &mut Writer, advice: Option<Advice>) {
-    let Some(Advice { destination, consumer, is_added }) = advice else {
+    let Some(Advice {
+        destination,
+        consumer,
+        is_added,
+    }) = advice
+    else {
         to.zeros("o");
         return;
     };
-    match consumer.map(|value| Id { connection: "ID:tabmq".into(), session: 1, value }) {
+    match consumer.map(|value| Id {
+        connection: "ID:tabmq".into(),
+        session: 1,
+        value,
+    }) {
         Some(consumer) if is_added => {
             consumer.write_consumer(to.object(types::CONSUMER_INFO).zeros("ib"));
             ids::write_destination(to.zeros("b"), &[destination]);
@@ -193,7 +252,10 @@ fn write_advice(to: &mut Writer, advice: Option<Advice>) {
             to.zeros("l");
         }
         None => {
-            ids::write_destination(to.object(types::DESTINATION_INFO).zeros("ibo"), &[destination]);
+            ids::write_destination(
+                to.object(types::DESTINATION_INFO).zeros("ibo"),
+                &[destination],
+            );
             to.byte(!is_added).zeros("la");
         }
     }

@@ -58,7 +58,9 @@ pub fn write_body(body: &Value) -> Bytes {
     let (to, place) = (&mut Writer(&mut bytes), &Place::Body(0));
     match body {
         Value::Table(table) => write_map(to, table, place),
-        Value::Array(values) => values.iter().for_each(|value| write_value(to, value, place)),
+        Value::Array(values) => values
+            .iter()
+            .for_each(|value| write_value(to, value, place)),
         _ => {}
     }
     bytes.into()
@@ -96,7 +98,9 @@ fn read_value(from: &mut Reader, depth: usize, place: &mut Place) -> Result<Valu
         MAP | LIST if depth >= DEPTH_MAX => return Err(TOO_DEEP),
         MAP => Value::Table(read_map(from, depth + 1, place)?),
         LIST => Value::Array(
-            (0..from.int()?).map(|_| read_value(from, depth + 1, place)).collect::<Result<_, _>>()?,
+            (0..from.int()?)
+                .map(|_| read_value(from, depth + 1, place))
+                .collect::<Result<_, _>>()?,
         ),
         _ => return Err(Broken("A property has an unknown type")),
     })
@@ -117,13 +121,16 @@ fn write_value(to: &mut Writer, value: &Value, place: &Place) {
     match (value, fields::operand(value)) {
         (Value::Text(text), _) if text.len() <= STRING_BYTES_MAX => _ = to.byte(STRING).utf(text),
         (Value::Text(text), _) => {
-            to.byte(BIG_STRING).sized(|to| to.0.put_slice(&text::to_modified(text)));
+            to.byte(BIG_STRING)
+                .sized(|to| to.0.put_slice(&text::to_modified(text)));
         }
         (Value::Binary(bytes), _) => _ = to.byte(BYTES).sized(|to| to.0.put_slice(bytes)),
         (Value::Table(table), _) => write_map(to.byte(MAP), table, place),
         (Value::Array(values), _) => {
             to.byte(LIST).int(values.len() as i32);
-            values.iter().for_each(|value| write_value(to, value, place));
+            values
+                .iter()
+                .for_each(|value| write_value(to, value, place));
         }
         (Value::U16(unit), _) if matches!(place, Place::Body(_)) => to.byte(CHAR).0.put_u16(*unit),
         (_, Operand::Bool(is)) => to.byte(BOOLEAN).0.put_u8(is.into()),

@@ -50,12 +50,21 @@ pub struct OpenWire {
 
 impl Wire for OpenWire {
     fn read(&mut self, link: &mut Link, client: &mut Client, context: &mut Context) -> Progress {
-        let Some((size, rest)) = link.input.split_first_chunk() else { return Progress::Incomplete };
+        let Some((size, rest)) = link.input.split_first_chunk() else {
+            return Progress::Incomplete;
+        };
         let size = u32::from_be_bytes(*size) as usize;
         let mut reply = Reply::default();
         client.begin_request(true);
-        let result = if size > if self.has_format { FRAME_BYTES_MAX } else { OFFER_BYTES_MAX } {
-            Err(Broken("The frame is larger than 64 MiB, or this is not OpenWire"))
+        let result = if size
+            > if self.has_format {
+                FRAME_BYTES_MAX
+            } else {
+                OFFER_BYTES_MAX
+            } {
+            Err(Broken(
+                "The frame is larger than 64 MiB, or this is not OpenWire",
+            ))
         } else if link.is_blocked
             && size > 0
             && matches!(rest.first(), Some(types::MESSAGE..=types::BLOB_MESSAGE))
@@ -65,7 +74,13 @@ impl Wire for OpenWire {
             return Progress::Incomplete;
         } else {
             link.input.advance(4);
-            self.read_frame(&mut Reader(link.take(size)), &mut reply, link, client, context)
+            self.read_frame(
+                &mut Reader(link.take(size)),
+                &mut reply,
+                link,
+                client,
+                context,
+            )
         };
         let result = result.unwrap_or_else(|Broken(why)| {
             reply.closes = true;
@@ -144,14 +159,22 @@ impl OpenWire {
     fn write_reply(&self, reply: Reply, result: Result<(), Error>, link: &mut Link) {
         let to = &mut link.output;
         let throw = |to: &mut Writer, Error { exception, text }: &Error| {
-            let class = if reply.is_denied { "java.lang.SecurityException" } else { exception.class() };
-            to.byte(true).string(Some(class.as_bytes())).string(Some(text.as_bytes()));
+            let class = if reply.is_denied {
+                "java.lang.SecurityException"
+            } else {
+                exception.class()
+            };
+            to.byte(true)
+                .string(Some(class.as_bytes()))
+                .string(Some(text.as_bytes()));
         };
         match (reply.command, &result) {
-            (Some(id), Ok(())) => Writer::frame(to, types::RESPONSE, |to| _ = to.zeros("ib").int(id)),
-            (Some(id), Err(error)) => {
-                Writer::frame(to, types::EXCEPTION_RESPONSE, |to| throw(to.zeros("ib").int(id), error))
+            (Some(id), Ok(())) => {
+                Writer::frame(to, types::RESPONSE, |to| _ = to.zeros("ib").int(id))
             }
+            (Some(id), Err(error)) => Writer::frame(to, types::EXCEPTION_RESPONSE, |to| {
+                throw(to.zeros("ib").int(id), error)
+            }),
             (None, Ok(())) => {}
             (None, Err(error)) => Writer::frame(to, types::CONNECTION_ERROR, |to| {
                 throw(to.zeros("ib"), error);

@@ -16,9 +16,18 @@ pub(crate) fn to_utf8(modified: Bytes) -> Bytes {
                 utf8.push(0);
                 &rest[2..]
             }
-            [0xed, a @ 0xa0..=0xaf, b @ 0x80..=0xbf, 0xed, c @ 0xb0..=0xbf, d @ 0x80..=0xbf, ..] => {
+            [
+                0xed,
+                a @ 0xa0..=0xaf,
+                b @ 0x80..=0xbf,
+                0xed,
+                c @ 0xb0..=0xbf,
+                d @ 0x80..=0xbf,
+                ..,
+            ] => {
                 let bits = |high: u8, low: u8| u32::from(high & 0xf) << 6 | u32::from(low & 0x3f);
-                let character = char::from_u32(0x10000 + (bits(a, b) << 10 | bits(c, d))).unwrap_or_default();
+                let character =
+                    char::from_u32(0x10000 + (bits(a, b) << 10 | bits(c, d))).unwrap_or_default();
                 utf8.extend_from_slice(character.encode_utf8(&mut [0; 4]).as_bytes());
                 &rest[6..]
             }
@@ -43,8 +52,14 @@ pub(crate) fn to_modified(utf8: &[u8]) -> Cow<'_, [u8]> {
             rest = &rest[3..];
             continue;
         }
-        let Some(chunk) = rest.utf8_chunks().next() else { break };
-        let valid = if chunk.valid().is_empty() { "\u{fffd}" } else { chunk.valid() };
+        let Some(chunk) = rest.utf8_chunks().next() else {
+            break;
+        };
+        let valid = if chunk.valid().is_empty() {
+            "\u{fffd}"
+        } else {
+            chunk.valid()
+        };
         for unit in valid.encode_utf16() {
             let tail = |shift: u16| 0x80 | (unit >> shift & 0x3f) as u8;
             match unit {
@@ -53,7 +68,11 @@ pub(crate) fn to_modified(utf8: &[u8]) -> Cow<'_, [u8]> {
                 _ => modified.extend([0xe0 | (unit >> 12) as u8, tail(6), tail(0)]),
             }
         }
-        rest = &rest[if chunk.valid().is_empty() { chunk.invalid().len() } else { valid.len() }..];
+        rest = &rest[if chunk.valid().is_empty() {
+            chunk.invalid().len()
+        } else {
+            valid.len()
+        }..];
     }
     modified.into()
 }
@@ -68,6 +87,9 @@ mod tests {
         let modified = b"a\xc0\x80\xc3\xa9\xed\x95\x9c\xed\xa0\xbd\xed\xb8\x80\xed\xa0\xbd!";
         assert_eq!(*to_modified(utf8), modified[..]);
         assert_eq!(to_utf8(Bytes::from_static(modified)), utf8[..]);
-        assert_eq!(*to_modified(b"\xff1\xe2\x82"), *"\u{fffd}1\u{fffd}".as_bytes());
+        assert_eq!(
+            *to_modified(b"\xff1\xe2\x82"),
+            *"\u{fffd}1\u{fffd}".as_bytes()
+        );
     }
 }

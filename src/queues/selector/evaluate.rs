@@ -18,23 +18,32 @@ impl<'a> Evaluation<'a, '_> {
     pub fn truth(&mut self, expression: &'a Expression) -> Option<bool> {
         self.steps += 1;
         match expression {
-            Expression::Equal(operands) => match (self.value(&operands[0]), self.value(&operands[1])) {
-                (Operand::Null, Operand::Null) => Some(true),
-                (Operand::Null, _) => None,
-                (left, right) => Some(left.compare(&right, self.converts) == Some(Ordering::Equal)),
-            },
+            Expression::Equal(operands) => {
+                match (self.value(&operands[0]), self.value(&operands[1])) {
+                    (Operand::Null, Operand::Null) => Some(true),
+                    (Operand::Null, _) => None,
+                    (left, right) => {
+                        Some(left.compare(&right, self.converts) == Some(Ordering::Equal))
+                    }
+                }
+            }
             Expression::Compare(relation, operands) => {
                 let left = self.value(&operands[0]);
                 self.compare(&left, *relation, &operands[1])
             }
-            Expression::Between { is_negated, operands } => {
+            Expression::Between {
+                is_negated,
+                operands,
+            } => {
                 let value = self.value(&operands[0]);
                 let [low, high]: [Relation; 2] = match is_negated {
                     true => [Ordering::is_lt, Ordering::is_gt],
                     false => [Ordering::is_ge, Ordering::is_le],
                 };
-                let sides =
-                    [self.compare(&value, low, &operands[1]), self.compare(&value, high, &operands[2])];
+                let sides = [
+                    self.compare(&value, low, &operands[1]),
+                    self.compare(&value, high, &operands[2]),
+                ];
                 decide(*is_negated, sides.into_iter())
             }
             Expression::Like(value, pattern) => match self.value(value) {
@@ -43,7 +52,9 @@ impl<'a> Evaluation<'a, '_> {
                 _ => Some(false),
             },
             Expression::In(name, list) => {
-                let Operand::Text(text) = (self.field)(name) else { return None };
+                let Operand::Text(text) = (self.field)(name) else {
+                    return None;
+                };
                 self.steps += list.len();
                 Some(list.iter().any(|item| *item == text))
             }
@@ -59,7 +70,12 @@ impl<'a> Evaluation<'a, '_> {
         }
     }
 
-    fn compare(&mut self, left: &Operand<'a>, relation: Relation, right: &'a Expression) -> Option<bool> {
+    fn compare(
+        &mut self,
+        left: &Operand<'a>,
+        relation: Relation,
+        right: &'a Expression,
+    ) -> Option<bool> {
         let right = self.value(right);
         let is_known = *left != Operand::Null && right != Operand::Null;
         is_known.then(|| left.compare(&right, self.converts).is_some_and(relation))
@@ -74,7 +90,9 @@ impl<'a> Evaluation<'a, '_> {
                 Operand::Long(n) => Operand::Long(n.wrapping_neg()),
                 Operand::Float(n) => Operand::Float(-n),
                 Operand::Double(n) => Operand::Double(-n),
-                other => other.integer().map_or(Operand::Null, |n| Operand::Int((n as i32).wrapping_neg())),
+                other => other
+                    .integer()
+                    .map_or(Operand::Null, |n| Operand::Int((n as i32).wrapping_neg())),
             },
             Expression::Arithmetic(sign, operands) => {
                 let (left, right) = (self.value(&operands[0]), self.value(&operands[1]));
@@ -82,7 +100,11 @@ impl<'a> Evaluation<'a, '_> {
             }
             _ => self.truth(expression).map_or(Operand::Null, Operand::Bool),
         };
-        self.steps += 1 + if let Operand::Text(text) = &value { text.len() / STEP_BYTES } else { 0 };
+        self.steps += 1 + if let Operand::Text(text) = &value {
+            text.len() / STEP_BYTES
+        } else {
+            0
+        };
         value
     }
 }
@@ -110,8 +132,14 @@ fn compute<'a>(sign: u8, left: &Operand, right: &Operand) -> Option<Operand<'a>>
             b'-' => one.wrapping_sub(other),
             _ => one.wrapping_mul(other),
         };
-        let is_long = [left, right].iter().any(|operand| matches!(operand, Operand::Long(_)));
-        return Some(if is_long { Operand::Long(result) } else { Operand::Int(result as i32) });
+        let is_long = [left, right]
+            .iter()
+            .any(|operand| matches!(operand, Operand::Long(_)));
+        return Some(if is_long {
+            Operand::Long(result)
+        } else {
+            Operand::Int(result as i32)
+        });
     }
     let (one, other) = (left.double()?, right.double()?);
     Some(Operand::Double(match sign {

@@ -52,9 +52,16 @@ impl Selector {
         if source.trim_ascii().is_empty() {
             return Ok(None);
         }
-        let condition =
-            parser::parse(source, tokens::split(source, &tokens::skip_blanks(source), tokens::next)?, None)?;
-        Ok(Some(Self { text: text.to_owned(), converts: source.len() < text.len(), condition }))
+        let condition = parser::parse(
+            source,
+            tokens::split(source, &tokens::skip_blanks(source), tokens::next)?,
+            None,
+        )?;
+        Ok(Some(Self {
+            text: text.to_owned(),
+            converts: source.len() < text.len(),
+            condition,
+        }))
     }
 
     /// As it was given to `parse`.
@@ -64,7 +71,11 @@ impl Selector {
 
     /// True if the condition is true, not false or unknown. `field` gives the value of a name. The work is added to `steps`.
     pub fn matches<'a>(&'a self, field: &dyn Fn(&str) -> Operand<'a>, steps: &mut usize) -> bool {
-        let mut evaluation = Evaluation { field, converts: self.converts, steps: 0 };
+        let mut evaluation = Evaluation {
+            field,
+            converts: self.converts,
+            steps: 0,
+        };
         let result = evaluation.truth(&self.condition);
         *steps += evaluation.steps;
         result == Some(true)

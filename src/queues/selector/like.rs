@@ -19,8 +19,9 @@ impl Pattern {
     pub fn new(text: &str, escape: Option<char>, escapes_all: bool) -> Self {
         let (mut pieces, mut chars) = (Vec::new(), text.chars().peekable());
         while let Some(next) = chars.next() {
-            let escaped = chars
-                .next_if(|after| Some(next) == escape && (escapes_all || ['_', '%', next].contains(after)));
+            let escaped = chars.next_if(|after| {
+                Some(next) == escape && (escapes_all || ['_', '%', next].contains(after))
+            });
             pieces.push(match (escaped, next) {
                 (Some(escaped), _) => Piece::Char(escaped),
                 (None, '_') => Piece::One,
@@ -47,11 +48,15 @@ impl Pattern {
             }
             match (pieces, text.next()) {
                 (_, None) => return Some(pieces.is_empty()),
-                ([first, rest @ ..], Some(next)) if [Piece::One, Piece::Char(next)].contains(first) => {
+                ([first, rest @ ..], Some(next))
+                    if [Piece::One, Piece::Char(next)].contains(first) =>
+                {
                     pieces = rest
                 }
                 _ => {
-                    let Some((rest, from)) = &mut retry else { return Some(false) };
+                    let Some((rest, from)) = &mut retry else {
+                        return Some(false);
+                    };
                     from.next();
                     (pieces, text) = (*rest, from.clone());
                 }

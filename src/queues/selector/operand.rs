@@ -55,13 +55,19 @@ impl Operand<'_> {
             // ActiveMQ widens a byte or a short only on the left.
             (_, Byte(_) | Short(_)) => None,
             (Double(_), _) | (_, Double(_)) => Some(order(self.double()?, other.double()?)),
-            (Float(_), _) | (_, Float(_)) => Some(order(self.float()?.into(), other.float()?.into())),
+            (Float(_), _) | (_, Float(_)) => {
+                Some(order(self.float()?.into(), other.float()?.into()))
+            }
             _ => Some(self.integer()?.cmp(&other.integer()?)),
         }
     }
 
     fn float(&self) -> Option<f32> {
-        if let Self::Float(n) = *self { Some(n) } else { self.integer().map(|n| n as f32) }
+        if let Self::Float(n) = *self {
+            Some(n)
+        } else {
+            self.integer().map(|n| n as f32)
+        }
     }
 
     /// A text as a value of this one's type.
@@ -87,11 +93,16 @@ fn order(one: f64, other: f64) -> Ordering {
 
 fn parse_double(text: &str) -> Option<f64> {
     let text = text.trim_ascii();
-    if matches!(text.strip_prefix(['+', '-']).unwrap_or(text), "NaN" | "Infinity") {
+    if matches!(
+        text.strip_prefix(['+', '-']).unwrap_or(text),
+        "NaN" | "Infinity"
+    ) {
         return text.parse().ok();
     }
     let digits = text.strip_suffix(['f', 'F', 'd', 'D']).unwrap_or(text);
-    digits.ends_with(|last: char| last.is_ascii_digit() || last == '.').then(|| digits.parse().ok())?
+    digits
+        .ends_with(|last: char| last.is_ascii_digit() || last == '.')
+        .then(|| digits.parse().ok())?
 }
 
 /// As Java prints it.
@@ -124,6 +135,10 @@ fn write_float(f: &mut fmt::Formatter<'_>, number: f64, plain: &str) -> fmt::Res
         let zeros = all.len() - all.trim_start_matches('0').len();
         let (first, rest) = all.trim_matches('0').split_at(1);
         let exponent = whole.len() as i32 - zeros as i32 - 1;
-        write!(f, "{sign}{first}.{}E{exponent}", if rest.is_empty() { "0" } else { rest })
+        write!(
+            f,
+            "{sign}{first}.{}E{exponent}",
+            if rest.is_empty() { "0" } else { rest }
+        )
     }
 }

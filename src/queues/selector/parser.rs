@@ -8,8 +8,12 @@ use crate::like::Pattern;
 use crate::tokens::{self, Token};
 use crate::{DEPTH_MAX, Invalid, Operand};
 
-pub(crate) const RELATIONS: [(&str, Relation); 4] =
-    [("<", Ordering::is_lt), ("<=", Ordering::is_le), (">", Ordering::is_gt), (">=", Ordering::is_ge)];
+pub(crate) const RELATIONS: [(&str, Relation); 4] = [
+    ("<", Ordering::is_lt),
+    ("<=", Ordering::is_le),
+    (">", Ordering::is_gt),
+    (">=", Ordering::is_ge),
+];
 
 /// An expression, and the height of its tree.
 type Node = (Expression, usize);
@@ -31,7 +35,12 @@ pub(crate) fn parse(
     sql: Option<Rule>,
 ) -> Result<Expression, Invalid> {
     tokens.reverse();
-    let mut parser = Parser { source, tokens, depth: 0, sql };
+    let mut parser = Parser {
+        source,
+        tokens,
+        depth: 0,
+        sql,
+    };
     let (expression, _) = parser.or()?;
     if !parser.tokens.is_empty() {
         return parser.fail("expected an operator");
@@ -45,7 +54,11 @@ impl Parser<'_> {
     }
 
     fn and(&mut self) -> Parsed {
-        self.row("AND", |parser| parser.sql.unwrap_or(|it| it.equality())(parser), Expression::And)
+        self.row(
+            "AND",
+            |parser| parser.sql.unwrap_or(|it| it.equality())(parser),
+            Expression::And,
+        )
     }
 
     fn row(
@@ -92,7 +105,9 @@ impl Parser<'_> {
         let mut left = self.sum()?;
         loop {
             let is_negated = self.take("NOT");
-            let relation = RELATIONS.into_iter().find(|(sign, _)| !is_negated && self.sees(sign));
+            let relation = RELATIONS
+                .into_iter()
+                .find(|(sign, _)| !is_negated && self.sees(sign));
             let (value, mut height) = left;
             let expression = if let Some((_, relation)) = relation {
                 self.tokens.pop();
@@ -101,11 +116,19 @@ impl Parser<'_> {
             } else if self.take("BETWEEN") {
                 let (value, low) = (self.ordered(value)?, self.bound(&mut height)?);
                 self.expect("AND")?;
-                Expression::Between { is_negated, operands: Box::new([value, low, self.bound(&mut height)?]) }
+                Expression::Between {
+                    is_negated,
+                    operands: Box::new([value, low, self.bound(&mut height)?]),
+                }
             } else if self.take("LIKE") {
-                negated_if(is_negated, Expression::Like(Box::new(value), self.pattern()?))
+                negated_if(
+                    is_negated,
+                    Expression::Like(Box::new(value), self.pattern()?),
+                )
             } else if self.take("IN") {
-                let Expression::Field(name) = value else { return self.fail("IN needs a name on its left") };
+                let Expression::Field(name) = value else {
+                    return self.fail("IN needs a name on its left");
+                };
                 negated_if(is_negated, Expression::In(name, self.list()?))
             } else if is_negated {
                 return self.fail("expected BETWEEN, IN or LIKE");
@@ -129,9 +152,11 @@ impl Parser<'_> {
             return Ok(Pattern::new(&text, None, false));
         }
         match self.string()? {
-            escape if escape.chars().count() == 1 => {
-                Ok(Pattern::new(&text, escape.chars().next(), self.sql.is_some()))
-            }
+            escape if escape.chars().count() == 1 => Ok(Pattern::new(
+                &text,
+                escape.chars().next(),
+                self.sql.is_some(),
+            )),
             _ => self.fail("ESCAPE needs one character"),
         }
     }
@@ -157,7 +182,8 @@ impl Parser<'_> {
         let mut left = part(self)?;
         while let Some(sign) = signs.iter().find(|sign| self.take(sign)) {
             let right = part(self)?;
-            let expression = Expression::Arithmetic(sign.as_bytes()[0], Box::new([left.0, right.0]));
+            let expression =
+                Expression::Arithmetic(sign.as_bytes()[0], Box::new([left.0, right.0]));
             left = self.node(expression, left.1.max(right.1))?;
         }
         Ok(left)
@@ -186,7 +212,11 @@ impl Parser<'_> {
     }
 
     fn negative(&mut self) -> Parsed {
-        if self.tokens.pop_if(|(token, _)| *token == Token::LongLimit).is_some() {
+        if self
+            .tokens
+            .pop_if(|(token, _)| *token == Token::LongLimit)
+            .is_some()
+        {
             return Ok((Expression::Literal(Operand::Long(i64::MIN)), 0));
         }
         let (inner, height) = self.unary()?;
@@ -220,7 +250,10 @@ impl Parser<'_> {
     }
 
     fn string(&mut self) -> Result<String, Invalid> {
-        match self.tokens.pop_if(|(token, _)| matches!(token, Token::Text(_))) {
+        match self
+            .tokens
+            .pop_if(|(token, _)| matches!(token, Token::Text(_)))
+        {
             Some((Token::Text(text), _)) => Ok(text),
             _ => self.fail("expected a string"),
         }
@@ -238,31 +271,49 @@ impl Parser<'_> {
     }
 
     pub fn expect(&mut self, symbol: &str) -> Result<(), Invalid> {
-        if self.take(symbol) { Ok(()) } else { self.fail(&format!("expected {symbol}")) }
+        if self.take(symbol) {
+            Ok(())
+        } else {
+            self.fail(&format!("expected {symbol}"))
+        }
     }
 
     pub fn fail<T>(&self, why: &str) -> Result<T, Invalid> {
-        Err(tokens::invalid(self.source, self.tokens.last().map_or(self.source.len(), |(_, at)| *at), why))
+        Err(tokens::invalid(
+            self.source,
+            self.tokens.last().map_or(self.source.len(), |(_, at)| *at),
+            why,
+        ))
     }
 
     fn too_deep<T>(&self) -> Result<T, Invalid> {
-        self.fail(&format!("more than {DEPTH_MAX} operators or parentheses within each other"))
+        self.fail(&format!(
+            "more than {DEPTH_MAX} operators or parentheses within each other"
+        ))
     }
 
     /// `below`: the height of its highest operand.
     pub fn node(&self, expression: Expression, below: usize) -> Parsed {
-        if below < DEPTH_MAX { Ok((expression, below + 1)) } else { self.too_deep() }
+        if below < DEPTH_MAX {
+            Ok((expression, below + 1))
+        } else {
+            self.too_deep()
+        }
     }
 
     fn condition(&self, expression: Expression) -> Result<Expression, Invalid> {
-        if self.sql.is_some() || expression.is_condition() || matches!(expression, Expression::Field(_)) {
+        if self.sql.is_some()
+            || expression.is_condition()
+            || matches!(expression, Expression::Field(_))
+        {
             return Ok(expression);
         }
         self.fail("expected a condition")
     }
 
     fn ordered(&self, expression: Expression) -> Result<Expression, Invalid> {
-        if expression.is_condition() || matches!(expression, Expression::Literal(Operand::Text(_))) {
+        if expression.is_condition() || matches!(expression, Expression::Literal(Operand::Text(_)))
+        {
             return self.fail("only numbers have an order");
         }
         Ok(expression)
@@ -271,7 +322,9 @@ impl Parser<'_> {
     fn check_equal(&self, left: &Expression, right: &Expression) -> Result<(), Invalid> {
         use Expression::Literal;
         match (left, right) {
-            (Literal(Operand::Null), _) | (_, Literal(Operand::Null)) => self.fail("NULL needs IS or IS NOT"),
+            (Literal(Operand::Null), _) | (_, Literal(Operand::Null)) => {
+                self.fail("NULL needs IS or IS NOT")
+            }
             (Literal(Operand::Bool(_)), Literal(_)) if !right.is_condition() => {
                 self.fail("a boolean equals only a boolean")
             }
@@ -281,5 +334,9 @@ impl Parser<'_> {
 }
 
 pub(crate) fn negated_if(is_negated: bool, expression: Expression) -> Expression {
-    if is_negated { Expression::Not(Box::new(expression)) } else { expression }
+    if is_negated {
+        Expression::Not(Box::new(expression))
+    } else {
+        expression
+    }
 }

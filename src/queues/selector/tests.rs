@@ -15,12 +15,21 @@ fn field(name: &str) -> Operand<'static> {
 }
 
 fn selects(text: &str) -> bool {
-    Selector::parse(text).unwrap().unwrap().matches(&|name| field(name), &mut 0)
+    Selector::parse(text)
+        .unwrap()
+        .unwrap()
+        .matches(&|name| field(name), &mut 0)
 }
 
 /// `None` for unknown.
 fn truth(text: &str) -> Option<bool> {
-    [(selects(text), true), (selects(&format!("NOT ({text})")), false)].iter().find(|it| it.0).map(|it| it.1)
+    [
+        (selects(text), true),
+        (selects(&format!("NOT ({text})")), false),
+    ]
+    .iter()
+    .find(|it| it.0)
+    .map(|it| it.1)
 }
 
 #[test]
@@ -54,7 +63,10 @@ fn a_condition_is_true_false_or_unknown() {
 #[test]
 fn a_string_is_converted_to_the_type_that_it_is_compared_with() {
     let converted = |text| selects(&format!("{CONVERTING}{text}"));
-    assert_eq!(["ten > 3.0", "ten > 3", "n = '5'", "yes = 'TRUE'"].map(converted), [true, false, true, true]);
+    assert_eq!(
+        ["ten > 3.0", "ten > 3", "n = '5'", "yes = 'TRUE'"].map(converted),
+        [true, false, true, true]
+    );
 }
 
 #[test]
@@ -69,7 +81,10 @@ fn a_refusal_says_what_is_wrong_and_where() {
         ("a = NULL", "NULL needs IS or IS NOT at character 9"),
         ("a IN (5)", "expected a string at character 7"),
         ("a + 1", "expected a condition at character 6"),
-        ("XPATH '/a'", "XPath and XQuery are not supported at character 1"),
+        (
+            "XPATH '/a'",
+            "XPath and XQuery are not supported at character 1",
+        ),
     ] {
         assert_eq!(Selector::parse(text).unwrap_err().0, why);
     }
@@ -78,13 +93,19 @@ fn a_refusal_says_what_is_wrong_and_where() {
 #[test]
 fn size_depth_and_work_have_limits() {
     assert!(selects(&("n = 1 OR ".repeat(7000) + "n = 5")));
-    assert!(selects(&format!("{}yes{}", "(".repeat(DEPTH_MAX), ")".repeat(DEPTH_MAX))));
+    assert!(selects(&format!(
+        "{}yes{}",
+        "(".repeat(DEPTH_MAX),
+        ")".repeat(DEPTH_MAX)
+    )));
     for piece in ["(", "NOT ", "- ", "n + ", "n = "] {
         let Invalid(why) = Selector::parse(&(piece.repeat(10_000) + "n")).unwrap_err();
         assert!(why.starts_with("more than 100 operators"), "{piece}: {why}");
     }
     assert!(Selector::parse(&" ".repeat(BYTES_MAX + 1)).is_err());
-    let selector = Selector::parse(&format!("s LIKE '%{}b'", "a".repeat(60_000))).unwrap().unwrap();
+    let selector = Selector::parse(&format!("s LIKE '%{}b'", "a".repeat(60_000)))
+        .unwrap()
+        .unwrap();
     let mut steps = 0;
     assert!(!selector.matches(&|_| Operand::Text("a".repeat(1 << 20).into()), &mut steps));
     assert_eq!(steps, STEPS_MAX);
@@ -92,8 +113,11 @@ fn size_depth_and_work_have_limits() {
 
 #[test]
 fn numbers_are_printed_as_in_java() {
-    let printed =
-        [1.0, -0.0, 1e7, -1.25e-5, 0.001, f64::NEG_INFINITY].map(|n| Operand::Double(n).to_string());
-    assert_eq!(printed, ["1.0", "-0.0", "1.0E7", "-1.25E-5", "0.001", "-Infinity"]);
+    let printed = [1.0, -0.0, 1e7, -1.25e-5, 0.001, f64::NEG_INFINITY]
+        .map(|n| Operand::Double(n).to_string());
+    assert_eq!(
+        printed,
+        ["1.0", "-0.0", "1.0E7", "-1.25E-5", "0.001", "-Infinity"]
+    );
     assert_eq!(Operand::Float(0.1).to_string(), "0.1");
 }

@@ -2,10 +2,14 @@
 
 use crate::{Invalid, Operand};
 
-const KEYWORDS: [&str; 13] =
-    ["NOT", "AND", "OR", "BETWEEN", "LIKE", "ESCAPE", "IN", "IS", "TRUE", "FALSE", "NULL", "XPATH", "XQUERY"];
+const KEYWORDS: [&str; 13] = [
+    "NOT", "AND", "OR", "BETWEEN", "LIKE", "ESCAPE", "IN", "IS", "TRUE", "FALSE", "NULL", "XPATH",
+    "XQUERY",
+];
 /// A longer one stands before its beginning.
-const SIGNS: [&str; 14] = ["<>", "<=", ">=", "<", ">", "=", "+", "-", "*", "/", "%", "(", ")", ","];
+const SIGNS: [&str; 14] = [
+    "<>", "<=", ">=", "<", ">", "=", "+", "-", "*", "/", "%", "(", ")", ",",
+];
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Token {
@@ -36,7 +40,10 @@ pub(crate) fn split(
 }
 
 pub(crate) fn invalid(source: &str, at: usize, why: &str) -> Invalid {
-    Invalid(format!("{why} at character {}", source[..at].chars().count() + 1))
+    Invalid(format!(
+        "{why} at character {}",
+        source[..at].chars().count() + 1
+    ))
 }
 
 /// Skips white space and whole comments at the start of any rest of `source`.
@@ -46,9 +53,14 @@ pub(crate) fn skip_blanks(source: &str) -> impl Fn(&str) -> &str {
         .map(|at| at.map_or(usize::MAX, |at| source.len() - at));
     move |mut text| loop {
         text = text.trim_ascii_start();
-        let line = text.strip_prefix("--").filter(|rest| rest.len() >= to_line_end);
+        let line = text
+            .strip_prefix("--")
+            .filter(|rest| rest.len() >= to_line_end);
         let block = text.strip_prefix("/*").filter(|rest| rest.len() >= to_end);
-        match line.and_then(|rest| rest.split_once(['\n', '\r'])).or_else(|| block?.split_once("*/")) {
+        match line
+            .and_then(|rest| rest.split_once(['\n', '\r']))
+            .or_else(|| block?.split_once("*/"))
+        {
             Some((_, rest)) => text = rest,
             None => return text,
         }
@@ -58,14 +70,19 @@ pub(crate) fn skip_blanks(source: &str) -> impl Fn(&str) -> &str {
 pub(crate) fn next(text: &str) -> Result<(Token, usize), &'static str> {
     let is_letter = |byte: &u8| byte.is_ascii_alphanumeric() || b"_$".contains(byte);
     match text.as_bytes() {
-        [b'\'', ..] => {
-            quoted(text, '\'').map(|(it, length)| (Token::Text(it), length)).ok_or("a string without an end")
-        }
+        [b'\'', ..] => quoted(text, '\'')
+            .map(|(it, length)| (Token::Text(it), length))
+            .ok_or("a string without an end"),
         [b'0'..=b'9', ..] | [b'.', b'0'..=b'9', ..] => number(text).ok_or("a wrong number"),
         bytes @ [first, ..] if is_letter(first) => {
             let word = &text[..count(bytes, is_letter)];
-            let keyword = KEYWORDS.into_iter().find(|keyword| keyword.eq_ignore_ascii_case(word));
-            Ok((keyword.map_or_else(|| Token::Name(word.to_owned()), Token::Symbol), word.len()))
+            let keyword = KEYWORDS
+                .into_iter()
+                .find(|keyword| keyword.eq_ignore_ascii_case(word));
+            Ok((
+                keyword.map_or_else(|| Token::Name(word.to_owned()), Token::Symbol),
+                word.len(),
+            ))
         }
         [b'"', ..] => Err("a string needs single quotes"),
         _ => sign(text).ok_or("an unknown sign"),
@@ -73,7 +90,10 @@ pub(crate) fn next(text: &str) -> Result<(Token, usize), &'static str> {
 }
 
 pub(crate) fn sign(text: &str) -> Option<(Token, usize)> {
-    SIGNS.into_iter().find(|sign| text.starts_with(sign)).map(|sign| (Token::Symbol(sign), sign.len()))
+    SIGNS
+        .into_iter()
+        .find(|sign| text.starts_with(sign))
+        .map(|sign| (Token::Symbol(sign), sign.len()))
 }
 
 pub(crate) fn count(bytes: &[u8], is_wanted: impl Fn(&u8) -> bool) -> usize {
@@ -103,7 +123,11 @@ fn number(text: &str) -> Option<(Token, usize)> {
     }
     let digits_end = |from: usize| from + count(&bytes[from..], u8::is_ascii_digit);
     let whole = digits_end(0);
-    let mut end = if bytes.get(whole) == Some(&b'.') { digits_end(whole + 1) } else { whole };
+    let mut end = if bytes.get(whole) == Some(&b'.') {
+        digits_end(whole + 1)
+    } else {
+        whole
+    };
     match bytes[end..] {
         [b'e' | b'E', b'0'..=b'9', ..] => end = digits_end(end + 1),
         [b'e' | b'E', b'+' | b'-', b'0'..=b'9', ..] => end = digits_end(end + 2),
@@ -122,5 +146,8 @@ fn number(text: &str) -> Option<(Token, usize)> {
         Err(_) if digits == "9223372036854775808" => Token::LongLimit,
         Err(_) => double()?,
     };
-    Some((token, end + usize::from(matches!(bytes.get(end), Some(b'l' | b'L')))))
+    Some((
+        token,
+        end + usize::from(matches!(bytes.get(end), Some(b'l' | b'L'))),
+    ))
 }

@@ -33,8 +33,9 @@ pub struct Brokers {
 impl Brokers {
     /// Queues a client's operation for the host.
     pub fn push(&mut self, owner: Owner, mut output: NetOutput) {
-        let (NetOutput::Connect { conn, .. } | NetOutput::Send { conn, .. } | NetOutput::Disconnect(conn)) =
-            &mut output;
+        let (NetOutput::Connect { conn, .. }
+        | NetOutput::Send { conn, .. }
+        | NetOutput::Disconnect(conn)) = &mut output;
         conn.0 = conn.0 * COUNT + owner as u64;
         match &output {
             NetOutput::Connect { conn, .. } => drop(self.open.insert(*conn)),
@@ -46,7 +47,8 @@ impl Brokers {
 
     /// The owner of an input's connection, and that owner's number of it. `None` for a tick.
     pub fn route(&mut self, input: &ClientInput<Infallible>) -> Option<(Owner, ConnId)> {
-        let (ClientInput::Opened(conn) | ClientInput::Closed(conn) | ClientInput::Bytes(conn, _)) = input
+        let (ClientInput::Opened(conn) | ClientInput::Closed(conn) | ClientInput::Bytes(conn, _)) =
+            input
         else {
             return None;
         };
@@ -58,7 +60,11 @@ impl Brokers {
 
     /// Closes all connections.
     pub fn close(&mut self) {
-        self.outputs.extend(std::mem::take(&mut self.open).into_iter().map(NetOutput::Disconnect));
+        self.outputs.extend(
+            std::mem::take(&mut self.open)
+                .into_iter()
+                .map(NetOutput::Disconnect),
+        );
     }
 
     /// The next operation for the host.

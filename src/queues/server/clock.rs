@@ -28,7 +28,10 @@ impl Clock {
 
     /// Takes a step. False if the next must wait for another turn.
     pub fn step(&mut self, queues: &mut Queues) -> bool {
-        if let Some((target, _)) = self.committing.take_if(|(_, commit)| commit.is_stored(queues)) {
+        if let Some((target, _)) = self
+            .committing
+            .take_if(|(_, commit)| commit.is_stored(queues))
+        {
             self.reached = target;
         }
         let is_there = queues.ahead() >= self.target;

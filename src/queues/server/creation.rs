@@ -9,7 +9,8 @@ use tabmq_files::journal::{Negotiation, Setting};
 use tabmq_protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
 use tabmq_protocol::messages::{
-    CreateTopicsRequest, CreateTopicsResponse, DescribeClusterRequest, MetadataRequest, MetadataResponse,
+    CreateTopicsRequest, CreateTopicsResponse, DescribeClusterRequest, MetadataRequest,
+    MetadataResponse,
 };
 use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
@@ -48,14 +49,20 @@ pub struct Creation {
 impl Creation {
     /// A topic with these settings, of which the first is essential.
     pub fn new(name: &str, settings: Vec<Setting>) -> Self {
-        Self { name: name.to_owned(), settings, step: Step::Counting }
+        Self {
+            name: name.to_owned(),
+            settings,
+            step: Step::Counting,
+        }
     }
 
     /// Sends the next request.
     pub fn send(&self, now: Instant, net: &mut Net) -> Tag {
         let body: Request = match &self.step {
             // A broker that is down counts, or the topic would lack its replica for ever.
-            Step::Counting => DescribeClusterRequest::default().with_include_fenced_brokers(true).into(),
+            Step::Counting => DescribeClusterRequest::default()
+                .with_include_fenced_brokers(true)
+                .into(),
             Step::CountingRunning | Step::LookingUp(_) => lookup(&self.name),
             Step::Creating(negotiation) => {
                 let attempt = negotiation.attempt();
@@ -64,8 +71,14 @@ impl Creation {
                     .with_num_partitions(1)
                     .with_replication_factor(attempt.replication_factor)
                     .with_configs(attempt.configs.into_iter().map(config).collect());
-                let (timeout_ms, validate_only) = (REQUEST_TIMEOUT.as_millis() as i32, attempt.validate_only);
-                CreateTopicsRequest { topics: vec![topic], timeout_ms, validate_only }.into()
+                let (timeout_ms, validate_only) =
+                    (REQUEST_TIMEOUT.as_millis() as i32, attempt.validate_only);
+                CreateTopicsRequest {
+                    topics: vec![topic],
+                    timeout_ms,
+                    validate_only,
+                }
+                .into()
             }
         };
         net.send_to_any(now, body, 7, 2 * REQUEST_TIMEOUT)
@@ -76,11 +89,13 @@ impl Creation {
         let answer = answer.map_err(Failure::from);
         self.step = match (std::mem::replace(&mut self.step, Step::Counting), answer) {
             (_, Err(failure)) if failure.is_retriable() => return Err(failure),
-            (Step::Counting, Ok(Response::DescribeCluster(body))) => match Failure::check(body.error_code) {
-                Ok(()) => self.negotiate(body.brokers.len()),
-                Err(failure) if failure.is_retriable() => return Err(failure),
-                Err(_) => Step::CountingRunning,
-            },
+            (Step::Counting, Ok(Response::DescribeCluster(body))) => {
+                match Failure::check(body.error_code) {
+                    Ok(()) => self.negotiate(body.brokers.len()),
+                    Err(failure) if failure.is_retriable() => return Err(failure),
+                    Err(_) => Step::CountingRunning,
+                }
+            }
             (Step::Counting, Err(_)) => Step::CountingRunning,
             (Step::CountingRunning, Ok(Response::Metadata(body))) if !body.brokers.is_empty() => {
                 self.negotiate(body.brokers.len())
@@ -141,16 +156,24 @@ impl Creation {
 /// A request for the metadata of one topic, which does not create it.
 pub fn lookup(name: &str) -> Request {
     let topic = MetadataRequestTopic::default().with_name(Some(wire_topic(name)));
-    MetadataRequest::default().with_topics(Some(vec![topic])).with_allow_auto_topic_creation(false).into()
+    MetadataRequest::default()
+        .with_topics(Some(vec![topic]))
+        .with_allow_auto_topic_creation(false)
+        .into()
 }
 
 /// True if the response to a `lookup` has the topic.
 pub fn has_topic(body: &MetadataResponse) -> bool {
-    body.topics.first().is_some_and(|topic| topic.error_code == 0)
+    body.topics
+        .first()
+        .is_some_and(|topic| topic.error_code == 0)
 }
 
 fn config((name, value): (String, String)) -> CreatableTopicConfig {
-    CreatableTopicConfig { name: StrBytes::from_string(name), value: Some(StrBytes::from_string(value)) }
+    CreatableTopicConfig {
+        name: StrBytes::from_string(name),
+        value: Some(StrBytes::from_string(value)),
+    }
 }
 
 #[cfg(test)]
@@ -166,22 +189,35 @@ mod tests {
         let result = CreatableTopicResult::default()
             .with_error_code(error.code())
             .with_error_message(Some(sentence.into()));
-        Ok(CreateTopicsResponse::default().with_topics(vec![result]).into())
+        Ok(CreateTopicsResponse::default()
+            .with_topics(vec![result])
+            .into())
     }
 
     fn metadata(error_code: i16) -> Answer {
         let body = MetadataResponse::default().with_brokers(vec![Default::default(); 3]);
-        Ok(body.with_topics(vec![MetadataResponseTopic::default().with_error_code(error_code)]).into())
+        Ok(body
+            .with_topics(vec![
+                MetadataResponseTopic::default().with_error_code(error_code),
+            ])
+            .into())
     }
 
     /// The end of a creation on a cluster without DescribeCluster, which gives each CreateTopics the same answer.
     fn outcome(creation: &Answer, exists: bool) -> String {
-        let mut subject = Creation::new("t", vec![vec![vec![("retention.ms".to_owned(), "-1".to_owned())]]]);
+        let mut subject = Creation::new(
+            "t",
+            vec![vec![vec![("retention.ms".to_owned(), "-1".to_owned())]]],
+        );
         loop {
             let answer = match subject.step {
                 Step::Counting => Err(NetError::Unsupported(ApiKey::DescribeCluster)),
                 Step::Creating(_) => creation.clone(),
-                _ => metadata(if exists { 0 } else { ErrorCode::UnknownTopicOrPartition.code() }),
+                _ => metadata(if exists {
+                    0
+                } else {
+                    ErrorCode::UnknownTopicOrPartition.code()
+                }),
             };
             match subject.answered(answer) {
                 Ok(Progress::Continues) => {}
@@ -196,17 +232,42 @@ mod tests {
     fn a_refusal_has_the_brokers_reason_and_counts_only_if_the_topic_is_missing() {
         use ErrorCode::*;
         for (answer, reason) in [
-            (created(TopicAuthorizationFailed, "No."), "needs the permission Create on the topic t"),
-            (created(PolicyViolation, "At most\n7 days."), "POLICY_VIOLATION (At most 7 days.)"),
-            (created(InvalidReplicationFactor, "Must be odd"), "INVALID_REPLICATION_FACTOR (Must be odd)"),
-            (created(InvalidTopicException, "Collides"), "INVALID_TOPIC_EXCEPTION (Collides)"),
-            (Err(NetError::Unsupported(ApiKey::CreateTopics)), "does not serve CreateTopics"),
+            (
+                created(TopicAuthorizationFailed, "No."),
+                "needs the permission Create on the topic t",
+            ),
+            (
+                created(PolicyViolation, "At most\n7 days."),
+                "POLICY_VIOLATION (At most 7 days.)",
+            ),
+            (
+                created(InvalidReplicationFactor, "Must be odd"),
+                "INVALID_REPLICATION_FACTOR (Must be odd)",
+            ),
+            (
+                created(InvalidTopicException, "Collides"),
+                "INVALID_TOPIC_EXCEPTION (Collides)",
+            ),
+            (
+                Err(NetError::Unsupported(ApiKey::CreateTopics)),
+                "does not serve CreateTopics",
+            ),
         ] {
-            assert!(outcome(&answer, false).contains(reason), "{}", outcome(&answer, false));
+            assert!(
+                outcome(&answer, false).contains(reason),
+                "{}",
+                outcome(&answer, false)
+            );
             assert_eq!(outcome(&answer, true), "Unchanged");
         }
         assert_eq!(
-            outcome(&created(InvalidReplicationFactor, "All brokers are currently fenced."), false),
+            outcome(
+                &created(
+                    InvalidReplicationFactor,
+                    "All brokers are currently fenced."
+                ),
+                false
+            ),
             "again"
         );
     }

@@ -33,8 +33,10 @@ impl Emptying {
     pub fn accept(&mut self, call: CallId, body: &str, outputs: &mut VecDeque<Output>) {
         match serde_json::from_str(body) {
             Ok(starts) => self.waiting.push((call, starts)),
-            Err(_) => outputs
-                .push_back(Output::Response(call, Response::error(400, "bad_request", "no list of offsets"))),
+            Err(_) => outputs.push_back(Output::Response(
+                call,
+                Response::error(400, "bad_request", "no list of offsets"),
+            )),
         }
     }
 
@@ -50,7 +52,9 @@ impl Emptying {
 
         for (call, starts) in std::mem::take(&mut self.waiting) {
             topics.skip_to(now, &starts);
-            starts.iter().for_each(|start| note_emptied_topic(queues, &start.topic));
+            starts
+                .iter()
+                .for_each(|start| note_emptied_topic(queues, &start.topic));
             delete_all_messages(queues);
             sockets.messages_deleted(now, queues);
             self.storing.push((call, Commit::latest(queues)));
@@ -65,15 +69,31 @@ impl Emptying {
 
     /// Answers when the deletions are stored, and no message is on its way into a stream.
     pub fn flush(&mut self, queues: &Queues, topics: &Topics, outputs: &mut VecDeque<Output>) {
-        let done = self.storing.extract_if(.., |(_, commit)| commit.is_removed(queues) && topics.is_idle());
-        outputs.extend(
-            done.map(|(call, _)| Output::Response(call, Response { status: 204, body: String::new() })),
-        );
+        let done = self.storing.extract_if(.., |(_, commit)| {
+            commit.is_removed(queues) && topics.is_idle()
+        });
+        outputs.extend(done.map(|(call, _)| {
+            Output::Response(
+                call,
+                Response {
+                    status: 204,
+                    body: String::new(),
+                },
+            )
+        }));
     }
 
     /// Answers all requests with 503.
     pub fn refuse_all(&mut self, reason: &str, outputs: &mut VecDeque<Output>) {
-        outputs.extend(self.waiting.drain(..).map(|(call, _)| unavailable(call, reason)));
-        outputs.extend(self.storing.drain(..).map(|(call, _)| unavailable(call, reason)));
+        outputs.extend(
+            self.waiting
+                .drain(..)
+                .map(|(call, _)| unavailable(call, reason)),
+        );
+        outputs.extend(
+            self.storing
+                .drain(..)
+                .map(|(call, _)| unavailable(call, reason)),
+        );
     }
 }

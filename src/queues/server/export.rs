@@ -39,16 +39,29 @@ pub fn load_batches(
 ) -> Result<i64, String> {
     let mut next = from;
     for (header, range) in batches(bytes).flatten() {
-        let damaged = |error| format!("the batch at offset {} is damaged: {error}", header.base_offset.0);
+        let damaged = |error| {
+            format!(
+                "the batch at offset {} is damaged: {error}",
+                header.base_offset.0
+            )
+        };
         let records = decode_records(&bytes.slice(range)).map_err(damaged)?;
-        for one in records.into_iter().filter(|one| one.offset.0 >= next && !header.is_control()) {
-            let record = Record { key: one.key.unwrap_or_default(), value: one.value };
+        for one in records
+            .into_iter()
+            .filter(|one| one.offset.0 >= next && !header.is_control())
+        {
+            let record = Record {
+                key: one.key.unwrap_or_default(),
+                value: one.value,
+            };
             if Marker::source_in(&record.key).is_some() {
                 markers.retain(|key| *key != record.key);
                 markers.extend(record.value.map(|_| record.key));
             } else if !record.is_foreign() {
                 // Fences count as foreign too.
-                export.load(record).map_err(|why| format!("at offset {}, {}", one.offset.0, why.0))?;
+                export
+                    .load(record)
+                    .map_err(|why| format!("at offset {}, {}", one.offset.0, why.0))?;
             }
         }
         next = next.max(header.next_offset().0);
@@ -58,24 +71,46 @@ pub fn load_batches(
 
 /// True if one of these batches stands for records that damage has destroyed.
 pub fn has_hole(bytes: &Bytes) -> bool {
-    batches(bytes).flatten().any(|(header, _)| is_filler(&header))
+    batches(bytes)
+        .flatten()
+        .any(|(header, _)| is_filler(&header))
 }
 
 /// Packs the messages of a queue, with the time that they have left as their expiration or `x-delay`. `user` is the only
 /// `user_id` that the target accepts, if it checks them.
-pub fn pack_messages(messages: Vec<Waiting>, is_delayed: bool, now: Instant, user: Option<&str>) -> Vec<u8> {
+pub fn pack_messages(
+    messages: Vec<Waiting>,
+    is_delayed: bool,
+    now: Instant,
+    user: Option<&str>,
+) -> Vec<u8> {
     let mut packed = Vec::new();
-    for Waiting { id, deadline, mut message, .. } in messages {
+    for Waiting {
+        id,
+        deadline,
+        mut message,
+        ..
+    } in messages
+    {
         let properties = &mut message.properties;
         let left_ms = deadline.map(|at| at.0.saturating_sub(now.0));
         match left_ms {
             Some(ms) if is_delayed => {
-                properties.headers.get_or_insert_default().set("x-delay", Value::I64(ms.max(1) as i64));
+                properties
+                    .headers
+                    .get_or_insert_default()
+                    .set("x-delay", Value::I64(ms.max(1) as i64));
             }
             Some(ms) => properties.expiration = Some(ms.min(EXPIRATION_MS_MAX).to_string().into()),
             None => {}
         }
-        pack(&mut packed, id.0, message, left_ms.filter(|_| is_delayed), user);
+        pack(
+            &mut packed,
+            id.0,
+            message,
+            left_ms.filter(|_| is_delayed),
+            user,
+        );
     }
     packed
 }
@@ -84,20 +119,37 @@ pub fn pack_messages(messages: Vec<Waiting>, is_delayed: bool, now: Instant, use
 pub fn pack_records(batch: &Bytes, user: Option<&str>) -> Result<Vec<u8>, String> {
     let mut packed = Vec::new();
     for record in decode_records(batch).map_err(|error| error.to_string())? {
-        pack(&mut packed, record.offset.0 as u64, to_message(record), None, user);
+        pack(
+            &mut packed,
+            record.offset.0 as u64,
+            to_message(record),
+            None,
+            user,
+        );
     }
     Ok(packed)
 }
 
-fn pack(to: &mut Vec<u8>, position: u64, mut message: Message, delay_ms: Option<u64>, user: Option<&str>) {
+fn pack(
+    to: &mut Vec<u8>,
+    position: u64,
+    mut message: Message,
+    delay_ms: Option<u64>,
+    user: Option<&str>,
+) {
     let body = fields::text(&message, fields::BODY);
-    let has_openwire_body = body.is_some_and(|kind| matches!(&kind[..], b"map" | b"stream" | b"object"));
+    let has_openwire_body =
+        body.is_some_and(|kind| matches!(&kind[..], b"map" | b"stream" | b"object"));
     let lacks_job_files = fields::text(&message, fields::JOB_FILES).is_some();
     let properties = &mut message.properties;
     let loses_sections = amqp1::has_sections(properties);
     amqp1::drop_sections(properties);
     let mut has_more_keys = false;
-    for (name, value) in properties.headers.iter_mut().flat_map(|headers| &mut headers.0) {
+    for (name, value) in properties
+        .headers
+        .iter_mut()
+        .flat_map(|headers| &mut headers.0)
+    {
         match (&name[..], value) {
             (b"CC" | b"BCC", Value::Array(_)) => has_more_keys = true,
             // A property of JMS or a header of Kafka. RabbitMQ refuses the message.
@@ -105,7 +157,9 @@ fn pack(to: &mut Vec<u8>, position: u64, mut message: Message, delay_ms: Option<
             _ => {}
         }
     }
-    let other_user = properties.user_id.take_if(|id| user.is_some_and(|user| id != user));
+    let other_user = properties
+        .user_id
+        .take_if(|id| user.is_some_and(|user| id != user));
     let flags = [
         (IS_PERSISTENT, properties.is_persistent()),
         (HAS_MORE_KEYS, has_more_keys),
@@ -115,9 +169,15 @@ fn pack(to: &mut Vec<u8>, position: u64, mut message: Message, delay_ms: Option<
         (LOSES_SECTIONS, loses_sections),
     ];
     if let Some(id) = other_user {
-        properties.headers.get_or_insert_default().set("x-original-user-id", Value::Text(id));
+        properties
+            .headers
+            .get_or_insert_default()
+            .set("x-original-user-id", Value::Text(id));
     }
-    let ttl = properties.expiration.as_deref().and_then(|text| expiration(text).ok());
+    let ttl = properties
+        .expiration
+        .as_deref()
+        .and_then(|text| expiration(text).ok());
     if ttl.is_none() {
         // A Kafka record may have one that RabbitMQ refuses.
         properties.expiration = None;
@@ -125,7 +185,13 @@ fn pack(to: &mut Vec<u8>, position: u64, mut message: Message, delay_ms: Option<
     to.put_f64(position as f64);
     let ttl_ms = ttl.map_or(f64::INFINITY, |ttl| ttl.as_millis() as f64);
     to.put_f64(delay_ms.map_or(ttl_ms, |ms| ms as f64));
-    to.put_u8(flags.iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| flag).sum());
+    to.put_u8(
+        flags
+            .iter()
+            .filter(|(_, is_set)| *is_set)
+            .map(|(flag, _)| flag)
+            .sum(),
+    );
     write_short(to, message.exchange.as_bytes());
     write_short(to, &message.routing_key);
     write_sized(to, |to| write_properties(to, &message.properties));

@@ -46,7 +46,12 @@ pub struct Sharing {
 impl Sharing {
     /// Without checks of definitions or guest.
     pub fn new(is_standby: bool, session_timeout: Duration) -> Self {
-        Self { is_standby, session_timeout, definitions: None, refuses_guest: false }
+        Self {
+            is_standby,
+            session_timeout,
+            definitions: None,
+            refuses_guest: false,
+        }
     }
 }
 

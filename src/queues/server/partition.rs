@@ -9,7 +9,9 @@ use tabmq_client::{ClientError, NetError};
 use tabmq_protocol::batch::{BatchError, BatchHeader, batches};
 use tabmq_protocol::error::wire_name;
 use tabmq_protocol::marker::{TxnMarker, is_filler};
-use tabmq_protocol::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
+use tabmq_protocol::messages::delete_records_request::{
+    DeleteRecordsPartition, DeleteRecordsTopic,
+};
 use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
 use tabmq_protocol::messages::fetch_response::PartitionData;
 use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
@@ -128,14 +130,40 @@ impl Partition {
     }
 
     /// Appends a batch. `produced` reads the response.
-    pub fn produce(&self, now: Instant, net: &mut Net, leader: BrokerId, batch: Bytes, acks: i16) -> Tag {
-        let data = PartitionProduceData { index: self.index, records: Some(batch) };
+    pub fn produce(
+        &self,
+        now: Instant,
+        net: &mut Net,
+        leader: BrokerId,
+        batch: Bytes,
+        acks: i16,
+    ) -> Tag {
+        let data = PartitionProduceData {
+            index: self.index,
+            records: Some(batch),
+        };
         let name = wire_topic(self.topic.as_str());
-        let topic = TopicProduceData { name, topic_id: self.topic_id, partition_data: vec![data] };
+        let topic = TopicProduceData {
+            name,
+            topic_id: self.topic_id,
+            partition_data: vec![data],
+        };
         let timeout_ms = PRODUCE_WAIT.as_millis() as i32;
-        let body = ProduceRequest { transactional_id: None, acks, timeout_ms, topic_data: vec![topic] };
+        let body = ProduceRequest {
+            transactional_id: None,
+            acks,
+            timeout_ms,
+            topic_data: vec![topic],
+        };
         let timeout = PRODUCE_WAIT + Duration::from_millis(500);
-        net.send(now, leader, Lane::Produce, body.into(), TOPIC_ID_VERSION, timeout)
+        net.send(
+            now,
+            leader,
+            Lane::Produce,
+            body.into(),
+            TOPIC_ID_VERSION,
+            timeout,
+        )
     }
 
     /// This partition in a Fetch.
@@ -155,15 +183,30 @@ impl Partition {
     /// Reads at least one batch, if there is one, without waiting. `fetched` reads the response.
     pub fn fetch(&self, now: Instant, net: &mut Net, from: i64, bytes_max: i32) -> Option<Tag> {
         let (leader, epoch) = self.term(now, net)?;
-        let body = FetchRequest::default().with_topics(vec![self.fetch_topic(epoch, from, bytes_max)]);
-        Some(net.send(now, leader, Lane::Fetch, body.into(), TOPIC_ID_VERSION, REQUEST_TIMEOUT))
+        let body =
+            FetchRequest::default().with_topics(vec![self.fetch_topic(epoch, from, bytes_max)]);
+        Some(net.send(
+            now,
+            leader,
+            Lane::Fetch,
+            body.into(),
+            TOPIC_ID_VERSION,
+            REQUEST_TIMEOUT,
+        ))
     }
 
     /// Asks for the committed offset at a timestamp, `EARLIEST` or `LATEST`. `listed` reads the response.
     pub fn list_offset(&self, now: Instant, net: &mut Net, timestamp: i64) -> Option<Tag> {
         let (leader, current_leader_epoch) = self.term(now, net)?;
-        let partition = ListOffsetsPartition { partition_index: self.index, current_leader_epoch, timestamp };
-        let topic = ListOffsetsTopic { name: wire_topic(self.topic.as_str()), partitions: vec![partition] };
+        let partition = ListOffsetsPartition {
+            partition_index: self.index,
+            current_leader_epoch,
+            timestamp,
+        };
+        let topic = ListOffsetsTopic {
+            name: wire_topic(self.topic.as_str()),
+            partitions: vec![partition],
+        };
         Some(net.send(
             now,
             leader,
@@ -177,39 +220,71 @@ impl Partition {
     /// Deletes the records before an offset, without waiting for the followers. `deleted` reads the response.
     pub fn delete_before(&self, now: Instant, net: &mut Net, offset: i64) -> Option<Tag> {
         let (leader, _) = self.term(now, net)?;
-        let partitions = vec![DeleteRecordsPartition { partition_index: self.index, offset }];
-        let topics = vec![DeleteRecordsTopic { name: wire_topic(self.topic.as_str()), partitions }];
-        let body = DeleteRecordsRequest { topics, timeout_ms: 0 };
+        let partitions = vec![DeleteRecordsPartition {
+            partition_index: self.index,
+            offset,
+        }];
+        let topics = vec![DeleteRecordsTopic {
+            name: wire_topic(self.topic.as_str()),
+            partitions,
+        }];
+        let body = DeleteRecordsRequest {
+            topics,
+            timeout_ms: 0,
+        };
         Some(net.send(now, leader, Lane::Fetch, body.into(), 2, REQUEST_TIMEOUT))
     }
 }
 
 /// A consumer's ListOffsets with `read_committed`.
 pub fn list_offsets(topics: Vec<ListOffsetsTopic>) -> Request {
-    ListOffsetsRequest { replica_id: messages::BrokerId(-1), isolation_level: 1, topics, timeout_ms: 0 }
-        .into()
+    ListOffsetsRequest {
+        replica_id: messages::BrokerId(-1),
+        isolation_level: 1,
+        topics,
+        timeout_ms: 0,
+    }
+    .into()
 }
 
 /// The base offset of the batch.
 pub fn produced(answer: Answer) -> Result<i64, Failure> {
-    let Response::Produce(body) = answer? else { return Err(Failure::incomplete()) };
-    let result = body.responses.iter().flat_map(|topic| &topic.partition_responses).next();
+    let Response::Produce(body) = answer? else {
+        return Err(Failure::incomplete());
+    };
+    let result = body
+        .responses
+        .iter()
+        .flat_map(|topic| &topic.partition_responses)
+        .next();
     let result = result.ok_or_else(Failure::incomplete)?;
     Failure::check(result.error_code).map(|()| result.base_offset)
 }
 
 /// The offset; -1 if no record is as late as the timestamp.
 pub fn listed(answer: Answer) -> Result<i64, Failure> {
-    let Response::ListOffsets(body) = answer? else { return Err(Failure::incomplete()) };
-    let result = body.topics.iter().flat_map(|topic| &topic.partitions).next();
+    let Response::ListOffsets(body) = answer? else {
+        return Err(Failure::incomplete());
+    };
+    let result = body
+        .topics
+        .iter()
+        .flat_map(|topic| &topic.partitions)
+        .next();
     let result = result.ok_or_else(Failure::incomplete)?;
     Failure::check(result.error_code).map(|()| result.offset)
 }
 
 /// `Ok` if the leader has deleted the records.
 pub fn deleted(answer: Answer) -> Result<(), Failure> {
-    let Response::DeleteRecords(body) = answer? else { return Err(Failure::incomplete()) };
-    let result = body.topics.iter().flat_map(|topic| &topic.partitions).next();
+    let Response::DeleteRecords(body) = answer? else {
+        return Err(Failure::incomplete());
+    };
+    let result = body
+        .topics
+        .iter()
+        .flat_map(|topic| &topic.partitions)
+        .next();
     match Failure::check(result.ok_or_else(Failure::incomplete)?.error_code) {
         // Only the followers are behind.
         Err(Failure::Code(ErrorCode::RequestTimedOut)) => Ok(()),
@@ -219,9 +294,15 @@ pub fn deleted(answer: Answer) -> Result<(), Failure> {
 
 /// The batches of the only partition, which was read at `from`.
 pub fn fetched(answer: Answer, from: i64) -> Result<Fetched, Failure> {
-    let Response::Fetch(body) = answer? else { return Err(Failure::incomplete()) };
+    let Response::Fetch(body) = answer? else {
+        return Err(Failure::incomplete());
+    };
     Failure::check(body.error_code)?;
-    let data = body.responses.into_iter().flat_map(|topic| topic.partitions).next();
+    let data = body
+        .responses
+        .into_iter()
+        .flat_map(|topic| topic.partitions)
+        .next();
     Fetched::new(data.ok_or_else(Failure::incomplete)?, from)
 }
 
@@ -242,8 +323,12 @@ impl Fetched {
     /// Splits the data of a partition that was read at `from`.
     pub fn new(data: PartitionData, from: i64) -> Result<Self, Failure> {
         Failure::check(data.error_code)?;
-        let mut fetched =
-            Self { batches: Vec::new(), next: from, high_watermark: data.high_watermark, is_hole: false };
+        let mut fetched = Self {
+            batches: Vec::new(),
+            next: from,
+            high_watermark: data.high_watermark,
+            is_hole: false,
+        };
         let mut aborted = Aborted::new(data.aborted_transactions.unwrap_or_default());
         let bytes = data.records.unwrap_or_default();
         for found in batches(&bytes) {

@@ -47,5 +47,8 @@ pub fn answer(
         topic_readers: topics.progress(),
     };
     // Fails only for a map whose keys are no texts.
-    Response { status: 200, body: serde_json::to_string(&answer).unwrap_or_default() }
+    Response {
+        status: 200,
+        body: serde_json::to_string(&answer).unwrap_or_default(),
+    }
 }

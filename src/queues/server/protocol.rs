@@ -54,7 +54,10 @@ impl Peer {
             "jobs" => Dialect::Jobs,
             _ => return None,
         };
-        Some(Self { dialect, is_in_process })
+        Some(Self {
+            dialect,
+            is_in_process,
+        })
     }
 
     /// The port on which a broker serves it.
@@ -75,7 +78,10 @@ impl From<ProtocolKind> for Peer {
             ProtocolKind::Stomp => Dialect::ActiveMqStomp,
             ProtocolKind::OpenWire => Dialect::OpenWire,
         };
-        Self { dialect, is_in_process: false }
+        Self {
+            dialect,
+            is_in_process: false,
+        }
     }
 }
 
@@ -128,7 +134,15 @@ impl DerefMut for Protocol {
 
 impl Protocol {
     /// The protocol of a new socket. `name` has its addresses.
-    pub fn new(now: Instant, id: ConnectionId, name: String, Peer { dialect, is_in_process }: Peer) -> Self {
+    pub fn new(
+        now: Instant,
+        id: ConnectionId,
+        name: String,
+        Peer {
+            dialect,
+            is_in_process,
+        }: Peer,
+    ) -> Self {
         let wire: Box<dyn Wire> = match dialect {
             Dialect::Jobs => return Self::Jobs(Box::new(jobs::Connection::new(id, name))),
             Dialect::RabbitMqAmqp => {
@@ -136,8 +150,14 @@ impl Protocol {
                 if is_in_process {
                     amqp.set_in_process();
                 }
-                let undecided =
-                    Undecided { id, name, is_in_process, users: None, block: None, header: Vec::new() };
+                let undecided = Undecided {
+                    id,
+                    name,
+                    is_in_process,
+                    users: None,
+                    block: None,
+                    header: Vec::new(),
+                };
                 return Self::Amqp(Box::new(amqp), Some(Box::new(undecided)));
             }
             Dialect::RabbitMqStomp => {
@@ -179,13 +199,29 @@ impl Protocol {
         let Some(undecided) = slot else { return };
         let earlier = undecided.header.len();
         undecided.header.extend(bytes.iter().take(8 - earlier));
-        let Some(undecided) = slot.take_if(|it| it.header.len() == 8) else { return };
+        let Some(undecided) = slot.take_if(|it| it.header.len() == 8) else {
+            return;
+        };
         if let [b'A', b'M', b'Q', b'P', _, 1, 0, 0] = undecided.header[..] {
-            let Undecided { id, name, is_in_process, users, block, header } = *undecided;
-            let amqp =
-                tabmq_amqp1::rabbitmq::Connection::new(context.now, id, name, is_in_process, context.queues);
+            let Undecided {
+                id,
+                name,
+                is_in_process,
+                users,
+                block,
+                header,
+            } = *undecided;
+            let amqp = tabmq_amqp1::rabbitmq::Connection::new(
+                context.now,
+                id,
+                name,
+                is_in_process,
+                context.queues,
+            );
             *self = Self::Amqp1(Box::new(amqp));
-            users.into_iter().for_each(|users| self.set_port_users(users));
+            users
+                .into_iter()
+                .for_each(|users| self.set_port_users(users));
             self.set_block(block, context);
             self.receive(Bytes::copy_from_slice(&header[..earlier]), context);
         }
@@ -201,19 +237,38 @@ mod tests {
     #[test]
     fn the_header_chooses_the_version_of_amqp_however_it_is_split() {
         let now = Instant(0);
-        let queues = &mut Queues::new(now, Options { seed: 1, cache_bytes: 0 });
-        let context = &mut Context { now, broker: &mut Default::default(), queues };
+        let queues = &mut Queues::new(
+            now,
+            Options {
+                seed: 1,
+                cache_bytes: 0,
+            },
+        );
+        let context = &mut Context {
+            now,
+            broker: &mut Default::default(),
+            queues,
+        };
         // The answers are the header of SASL, and the frame of connection.start.
-        for (header, answer) in [(b"AMQP\x03\x01\0\0", &b"AMQP\x03"[..]), (b"AMQP\0\0\x09\x01", &[1, 0, 0])] {
+        for (header, answer) in [
+            (b"AMQP\x03\x01\0\0", &b"AMQP\x03"[..]),
+            (b"AMQP\0\0\x09\x01", &[1, 0, 0]),
+        ] {
             for size in 1..=8 {
-                let mut protocol =
-                    Protocol::new(now, ConnectionId(1), String::new(), ProtocolKind::Amqp.into());
+                let mut protocol = Protocol::new(
+                    now,
+                    ConnectionId(1),
+                    String::new(),
+                    ProtocolKind::Amqp.into(),
+                );
                 let mut read = 0;
                 for piece in header.chunks(size) {
                     protocol.receive(Bytes::copy_from_slice(piece), context);
                     read += protocol.take_read();
                 }
-                assert!(protocol.take_bytes().starts_with(answer) && !protocol.is_closed() && read == 8);
+                assert!(
+                    protocol.take_bytes().starts_with(answer) && !protocol.is_closed() && read == 8
+                );
             }
         }
     }

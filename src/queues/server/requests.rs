@@ -35,7 +35,13 @@ pub fn unavailable(call: CallId, reason: &str) -> Output {
 
 impl Requests {
     /// Adds a request, which waits for `start`. False if there are too many.
-    pub fn accept(&mut self, now: Instant, call: CallId, connection: ConnectionId, request: Request) -> bool {
+    pub fn accept(
+        &mut self,
+        now: Instant,
+        call: CallId,
+        connection: ConnectionId,
+        request: Request,
+    ) -> bool {
         let has_room = self.waiting.len() + self.begun < REQUESTS_MAX;
         if has_room {
             self.waiting.insert(connection, request);
@@ -70,11 +76,16 @@ impl Requests {
         while let Some((connection, response)) = self.management.pop_response() {
             self.begun = self.begun.saturating_sub(1);
             outputs.extend(
-                self.unanswered.remove(&connection).map(|(call, _)| Output::Response(call, response)),
+                self.unanswered
+                    .remove(&connection)
+                    .map(|(call, _)| Output::Response(call, response)),
             );
         }
-        while let Some((&connection, &(call, _))) =
-            self.unanswered.iter().next().filter(|(_, (_, due))| *due <= now)
+        while let Some((&connection, &(call, _))) = self
+            .unanswered
+            .iter()
+            .next()
+            .filter(|(_, (_, due))| *due <= now)
         {
             self.unanswered.remove(&connection);
             self.waiting.remove(&connection);
@@ -86,17 +97,24 @@ impl Requests {
     pub fn refuse_all(&mut self, reason: &str, outputs: &mut VecDeque<Output>) {
         self.waiting.clear();
         outputs.extend(
-            std::mem::take(&mut self.unanswered).into_values().map(|(call, _)| unavailable(call, reason)),
+            std::mem::take(&mut self.unanswered)
+                .into_values()
+                .map(|(call, _)| unavailable(call, reason)),
         );
     }
 
     /// Moves the deadlines back.
     pub fn postpone(&mut self, by: Duration) {
-        self.unanswered.values_mut().for_each(|(_, deadline)| *deadline = *deadline + by);
+        self.unanswered
+            .values_mut()
+            .for_each(|(_, deadline)| *deadline = *deadline + by);
     }
 
     /// When `flush` is due.
     pub fn deadline(&self) -> Option<Instant> {
-        self.unanswered.values().next().map(|(_, deadline)| *deadline)
+        self.unanswered
+            .values()
+            .next()
+            .map(|(_, deadline)| *deadline)
     }
 }

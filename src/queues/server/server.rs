@@ -96,7 +96,10 @@ impl Separation for Server {
     }
 
     fn kept_topics(&self) -> Vec<Name> {
-        self.queues.as_ref().map(Queues::kept_topics).unwrap_or_default()
+        self.queues
+            .as_ref()
+            .map(Queues::kept_topics)
+            .unwrap_or_default()
     }
 }
 
@@ -127,11 +130,17 @@ pub trait UnderTest {
 
 impl UnderTest for Server {
     fn set_faults(&mut self, rules: Vec<Rule>) {
-        *self.queues.as_mut().map_or(&mut self.fault_rules, |queues| &mut queues.faults().rules) = rules;
+        *self
+            .queues
+            .as_mut()
+            .map_or(&mut self.fault_rules, |queues| &mut queues.faults().rules) = rules;
     }
 
     fn take_hits(&mut self) -> Vec<Hit> {
-        self.queues.as_mut().map(|queues| std::mem::take(&mut queues.faults().hits)).unwrap_or_default()
+        self.queues
+            .as_mut()
+            .map(|queues| std::mem::take(&mut queues.faults().hits))
+            .unwrap_or_default()
     }
 
     fn advance_to(&mut self, ahead: Duration) {
@@ -151,7 +160,9 @@ impl Skewed for Server {
     fn set_skew(&mut self, skew: Skew) {
         self.net.set_skew(skew);
         self.topics.set_skew(skew);
-        self.queues.iter_mut().for_each(|queues| queues.set_skew(skew));
+        self.queues
+            .iter_mut()
+            .for_each(|queues| queues.set_skew(skew));
     }
 }
 
@@ -164,7 +175,11 @@ impl Limited for Server {
 impl Server {
     /// A server that begins to load in its first turn.
     pub fn new(now: Instant, options: Options) -> Self {
-        let Options { bootstrap, seed, cache_bytes } = options;
+        let Options {
+            bootstrap,
+            seed,
+            cache_bytes,
+        } = options;
         let mut net = Net::new("tabmq-queues".to_owned(), bootstrap.clone(), BROKER_TIMEOUT);
         let streams = ClientOptions {
             client_id: "tabmq-streams".to_owned(),
@@ -206,7 +221,12 @@ impl Server {
     /// then waits for `admit`.
     pub fn sharing(now: Instant, options: Options, sharing: Sharing) -> Self {
         let mut server = Self::new(now, options.clone());
-        server.succession = Some(Box::new(Succession::new(now, &mut server.net, &options, sharing)));
+        server.succession = Some(Box::new(Succession::new(
+            now,
+            &mut server.net,
+            &options,
+            sharing,
+        )));
         server
     }
 
@@ -218,19 +238,25 @@ impl Server {
     /// Lets it take the journal. Standbys show `label` as the place of the active server.
     pub fn admit(&mut self, now: Instant, label: String) {
         self.set_time(now);
-        self.succession.iter_mut().for_each(|it| it.admit(now, label.clone()));
+        self.succession
+            .iter_mut()
+            .for_each(|it| it.admit(now, label.clone()));
     }
 
     /// Lets a standby wait on, for this reason. It asks again unless another one takes over.
     pub fn decline(&mut self, now: Instant, reason: String) {
         self.set_time(now);
-        self.succession.iter_mut().for_each(|it| it.decline(now, reason.clone()));
+        self.succession
+            .iter_mut()
+            .for_each(|it| it.decline(now, reason.clone()));
     }
 
     /// Says whether the thread that carries the clients' bytes hangs. Meanwhile a sharing server sends no heartbeats.
     pub fn set_host_stalled(&mut self, now: Instant, is_stalled: bool) {
         self.set_time(now);
-        self.succession.iter_mut().for_each(|it| it.set_suspended(is_stalled));
+        self.succession
+            .iter_mut()
+            .for_each(|it| it.set_suspended(is_stalled));
         if !is_stalled {
             self.resume();
         }
@@ -238,13 +264,18 @@ impl Server {
 
     /// Why a standby waits, while it does.
     pub fn standby_reason(&self) -> Option<&str> {
-        self.succession.as_ref().filter(|_| !self.has_ended())?.reason()
+        self.succession
+            .as_ref()
+            .filter(|_| !self.has_ended())?
+            .reason()
     }
 
     /// The next warning that does not concern the queues.
     pub fn pop_warning(&mut self) -> Option<String> {
         let early = self.succession.as_mut().and_then(|it| it.pop_warning());
-        early.or_else(|| self.journal.pop_warning()).or_else(|| self.topics.pop_warning())
+        early
+            .or_else(|| self.journal.pop_warning())
+            .or_else(|| self.topics.pop_warning())
     }
 
     /// Takes one input.
@@ -253,9 +284,13 @@ impl Server {
         let is_open = self.is_open();
         match input {
             Input::Kafka(input) => match self.brokers.route(&input) {
-                Some((Owner::Journal, conn)) => drop(self.net.take::<()>(now, renumbered(input, conn))),
+                Some((Owner::Journal, conn)) => {
+                    drop(self.net.take::<()>(now, renumbered(input, conn)))
+                }
                 Some((Owner::Topics, conn)) => self.topics.take(now, renumbered(input, conn)),
-                Some((Owner::Producer, conn)) => self.topics.take_for_producer(now, renumbered(input, conn)),
+                Some((Owner::Producer, conn)) => {
+                    self.topics.take_for_producer(now, renumbered(input, conn))
+                }
                 Some((Owner::Group, conn)) => {
                     if let Some(succession) = &mut self.succession {
                         succession.take(now, renumbered(input, conn));
@@ -278,8 +313,15 @@ impl Server {
             Input::Request(call, request) if progress::is_asked_by(&request) => {
                 // `drained` waits until the acks are stored.
                 self.journal.hurry();
-                let Self { queues, topics, state, started_at, .. } = self;
-                let response = progress::answer(&request.body, queues.as_ref(), topics, state, *started_at);
+                let Self {
+                    queues,
+                    topics,
+                    state,
+                    started_at,
+                    ..
+                } = self;
+                let response =
+                    progress::answer(&request.body, queues.as_ref(), topics, state, *started_at);
                 self.outputs.push_back(Output::Response(call, response));
             }
             Input::Request(call, request) if emptying::is_asked_by(&request) => {
@@ -287,8 +329,12 @@ impl Server {
             }
             Input::Request(call, request) => {
                 self.connections += 1;
-                if !self.requests.accept(now, call, ConnectionId(2 * self.connections), request) {
-                    self.outputs.push_back(unavailable(call, "Too many requests are under way."));
+                if !self
+                    .requests
+                    .accept(now, call, ConnectionId(2 * self.connections), request)
+                {
+                    self.outputs
+                        .push_back(unavailable(call, "Too many requests are under way."));
                 }
                 self.start_waiting();
             }
@@ -312,7 +358,9 @@ impl Server {
         self.connections += 1;
         if !(self.is_open()
             && !self.refuses_clients()
-            && self.sockets.accept(socket, ConnectionId(2 * self.connections - 1), name, peer))
+            && self
+                .sockets
+                .accept(socket, ConnectionId(2 * self.connections - 1), name, peer))
         {
             self.outputs.push_back(Output::Close(socket));
         }
@@ -352,7 +400,9 @@ impl Server {
     pub fn poll_output(&mut self) -> Output {
         let kafka = self.brokers.pop().map(Output::Kafka);
         let outputs = self.resumed_at.is_none().then_some(&mut self.outputs);
-        kafka.or_else(|| outputs?.pop_front()).unwrap_or(Output::Wait(self.wake_at))
+        kafka
+            .or_else(|| outputs?.pop_front())
+            .unwrap_or(Output::Wait(self.wake_at))
     }
 
     /// The queues, once they are loaded, and until the server ends.
@@ -367,8 +417,13 @@ impl Server {
 
     /// Why it stays `Loading`, if a broker has told.
     pub fn obstacle(&self) -> Option<String> {
-        let early = self.succession.as_ref().and_then(|it| it.obstacle(self.now));
-        early.or_else(|| self.journal.obstacle(self.now)).filter(|_| !self.has_ended())
+        let early = self
+            .succession
+            .as_ref()
+            .and_then(|it| it.obstacle(self.now));
+        early
+            .or_else(|| self.journal.obstacle(self.now))
+            .filter(|_| !self.has_ended())
     }
 
     /// What was found wrong with the journal since the last call.
@@ -381,7 +436,9 @@ impl Server {
     }
 
     fn refuses_clients(&self) -> bool {
-        self.succession.as_ref().is_some_and(|it| it.refuses_clients())
+        self.succession
+            .as_ref()
+            .is_some_and(|it| it.refuses_clients())
     }
 
     fn resume(&mut self) {
@@ -391,13 +448,18 @@ impl Server {
     }
 
     fn has_ended(&self) -> bool {
-        matches!(self.state, State::Fenced | State::Failed(_) | State::Stopped)
+        matches!(
+            self.state,
+            State::Fenced | State::Failed(_) | State::Stopped
+        )
     }
 
     /// After a pause, the deadlines of clients are not all due at once. Messages have grown older all the same.
     fn set_time(&mut self, now: Instant) {
         let before = std::mem::replace(&mut self.now, now);
-        let late = self.wake_at.map_or(Duration::ZERO, |at| now.since(at.max(before)));
+        let late = self
+            .wake_at
+            .map_or(Duration::ZERO, |at| now.since(at.max(before)));
         if late >= PAUSE_MIN {
             self.sockets.postpone(late);
             self.requests.postpone(late);
@@ -416,20 +478,26 @@ impl Server {
     }
 
     fn receive(&mut self, id: SocketId, bytes: Bytes) {
-        let Some(queues) = &mut self.queues else { return self.sockets.keep(id, bytes) };
+        let Some(queues) = &mut self.queues else {
+            return self.sockets.keep(id, bytes);
+        };
         let block = block(&self.journal, queues, self.alarm);
         self.sockets.receive(self.now, id, bytes, block, queues);
     }
 
     /// Serves the sockets and requests that wait, if the queues are loaded.
     fn start_waiting(&mut self) {
-        let Some(queues) = &mut self.queues else { return };
+        let Some(queues) = &mut self.queues else {
+            return;
+        };
         self.requests.start(self.now, queues, &self.sockets);
         let refuses_jms = self.has_open_jms && !queues.is_jms_separate();
         while let Some(queues) = &mut self.queues
             && let Some((id, received)) = self.sockets.start(self.now, refuses_jms, queues)
         {
-            received.into_iter().for_each(|bytes| self.receive(id, bytes));
+            received
+                .into_iter()
+                .for_each(|bytes| self.receive(id, bytes));
         }
     }
 
@@ -439,8 +507,16 @@ impl Server {
             self.net.tick(now);
             while let Some((tag, answer)) = self.net.pop_result(now) {
                 match &mut self.succession {
-                    Some(early) if !early.is_active() => early.answered(now, &mut self.net, tag, answer)?,
-                    _ => self.journal.answered(now, &mut self.net, tag, answer, self.queues.as_mut())?,
+                    Some(early) if !early.is_active() => {
+                        early.answered(now, &mut self.net, tag, answer)?
+                    }
+                    _ => self.journal.answered(
+                        now,
+                        &mut self.net,
+                        tag,
+                        answer,
+                        self.queues.as_mut(),
+                    )?,
                 }
             }
             if self.advance_succession()?
@@ -475,22 +551,36 @@ impl Server {
 
     /// True if the server may have the journal.
     fn advance_succession(&mut self) -> Result<bool, End> {
-        let (now, Some(succession)) = (self.now, &mut self.succession) else { return Ok(true) };
+        let (now, Some(succession)) = (self.now, &mut self.succession) else {
+            return Ok(true);
+        };
         succession.advance(now, &mut self.net, &mut self.brokers, &mut self.journal)?;
         if succession.is_contested() {
             self.journal.check_within(now, CONTESTED_CHECK);
         }
-        self.resumed_at.take_if(|at| now.since(*at) >= BROKER_TIMEOUT || self.journal.was_own_at(*at));
+        self.resumed_at
+            .take_if(|at| now.since(*at) >= BROKER_TIMEOUT || self.journal.was_own_at(*at));
         Ok(succession.is_active())
     }
 
     /// Passes on what the queues have for clients and for brokers.
     fn serve(&mut self) -> Result<(), End> {
-        let (now, Some(queues)) = (self.now, &mut self.queues) else { return Ok(()) };
+        let (now, Some(queues)) = (self.now, &mut self.queues) else {
+            return Ok(());
+        };
         self.journal.commit(now, &mut self.net, queues)?;
         // First, so that the host hears of the state before any client does.
-        report(&mut self.state, self.journal.stall(), self.alarm, &mut self.requests, &mut self.outputs);
-        if self.emptying.start(now, queues, &mut self.topics, &mut self.sockets) {
+        report(
+            &mut self.state,
+            self.journal.stall(),
+            self.alarm,
+            &mut self.requests,
+            &mut self.outputs,
+        );
+        if self
+            .emptying
+            .start(now, queues, &mut self.topics, &mut self.sockets)
+        {
             // A reset also undoes `advanceTime`.
             self.clock = Clock::default();
             queues.jump_to(Duration::ZERO);
@@ -524,24 +614,36 @@ impl Server {
                 continue;
             }
             // Each may have a window of publishes waiting, so they go on one by one.
-            let has_unblocked =
-                block(&self.journal, queues, self.alarm).is_none() && self.sockets.unblock_next(now, queues);
+            let has_unblocked = block(&self.journal, queues, self.alarm).is_none()
+                && self.sockets.unblock_next(now, queues);
             if !has_unblocked && !self.sockets.flush(now, queues, &mut self.outputs) {
                 break;
             }
         }
-        report(&mut self.state, self.journal.stall(), self.alarm, &mut self.requests, &mut self.outputs);
-        if self.sockets.take_awaited_removal() || self.clock.is_moving() || self.emptying.is_storing() {
+        report(
+            &mut self.state,
+            self.journal.stall(),
+            self.alarm,
+            &mut self.requests,
+            &mut self.outputs,
+        );
+        if self.sockets.take_awaited_removal()
+            || self.clock.is_moving()
+            || self.emptying.is_storing()
+        {
             self.journal.hurry();
         }
         self.journal.send(now, &mut self.net, queues);
         self.emptying.flush(queues, &self.topics, &mut self.outputs);
-        self.outputs.extend(std::iter::from_fn(|| queues.pop_event()).map(Output::Event));
+        self.outputs
+            .extend(std::iter::from_fn(|| queues.pop_event()).map(Output::Event));
         Ok(())
     }
 
     fn may_stop(&self) -> bool {
-        let Some(stop_at) = self.stop_at else { return false };
+        let Some(stop_at) = self.stop_at else {
+            return false;
+        };
         let is_committed = |queues: &Queues| {
             queues.uncommitted_bytes() == 0 && self.journal.is_idle() && self.topics.is_idle()
         };
@@ -555,7 +657,8 @@ impl Server {
 
     fn close_sockets(&mut self) {
         let reason = "broker forced connection closure with reason 'shutdown'";
-        self.sockets.close_all(self.now, reason, self.queues.as_mut(), &mut self.outputs);
+        self.sockets
+            .close_all(self.now, reason, self.queues.as_mut(), &mut self.outputs);
     }
 
     fn end(&mut self, state: State) {
@@ -577,8 +680,13 @@ impl Server {
 
     /// Reports the end once the server has left its group.
     fn leave(&mut self) {
-        let Some(until) = self.leaving_until else { return };
-        self.wake_at = self.succession.as_mut().and_then(|it| it.leave(self.now, &mut self.brokers, until));
+        let Some(until) = self.leaving_until else {
+            return;
+        };
+        self.wake_at = self
+            .succession
+            .as_mut()
+            .and_then(|it| it.leave(self.now, &mut self.brokers, until));
         if self.wake_at.is_none() {
             self.leaving_until = None;
             self.brokers.close();
@@ -590,15 +698,22 @@ impl Server {
         let deadlines = [
             self.net.next_deadline(),
             self.journal.deadline(self.now),
-            self.succession.as_ref().and_then(|it| it.deadline(self.now)),
+            self.succession
+                .as_ref()
+                .and_then(|it| it.deadline(self.now)),
             self.resumed_at.map(|at| at + BROKER_TIMEOUT),
             self.queues.as_ref().and_then(Queues::deadline),
-            self.queues.as_ref().and_then(|_| self.topics.deadline(self.now)),
+            self.queues
+                .as_ref()
+                .and_then(|_| self.topics.deadline(self.now)),
             self.sockets.deadline(),
             self.requests.deadline(),
             self.clock.is_interrupted.then_some(self.now),
         ];
-        deadlines.into_iter().fold(self.stop_at, earliest).map(|at| at.max(self.now))
+        deadlines
+            .into_iter()
+            .fold(self.stop_at, earliest)
+            .map(|at| at.max(self.now))
     }
 }
 
@@ -627,7 +742,11 @@ fn report(
 /// Why publishers must wait now. `alarm` is the one in force: it ends well below its bound, or each message would raise it anew.
 fn block(journal: &Journal, queues: &Queues, alarm: Option<Block>) -> Option<Block> {
     let is_low = alarm.is_some_and(|alarm| alarm.reason == LOW_ON_MEMORY);
-    let transient_bytes_max = if is_low { TRANSIENT_BYTES_MAX / 8 * 7 } else { TRANSIENT_BYTES_MAX };
+    let transient_bytes_max = if is_low {
+        TRANSIENT_BYTES_MAX / 8 * 7
+    } else {
+        TRANSIENT_BYTES_MAX
+    };
     let is_behind = queues.uncommitted_bytes() > UNCOMMITTED_BYTES_MAX;
     let (reason, is_alarm) = match journal.stall() {
         Some(Stall::DiskFull) => ("low on disk", true),

@@ -72,18 +72,35 @@ pub struct Sockets {
 
 impl Sockets {
     /// Adds a socket, which waits for `start`. False if there are too many.
-    pub fn accept(&mut self, id: SocketId, connection: ConnectionId, name: String, peer: Peer) -> bool {
+    pub fn accept(
+        &mut self,
+        id: SocketId,
+        connection: ConnectionId,
+        name: String,
+        peer: Peer,
+    ) -> bool {
         let has_room = self.connections.len() < CONNECTIONS_MAX;
         if has_room {
             self.connections.insert(id, connection);
-            self.waiting.insert(connection, Waiting { id, name, peer, users: None, received: Vec::new() });
+            self.waiting.insert(
+                connection,
+                Waiting {
+                    id,
+                    name,
+                    peer,
+                    users: None,
+                    received: Vec::new(),
+                },
+            );
         }
         has_room
     }
 
     /// Sets who may log in on a socket.
     pub fn set_port_users(&mut self, id: SocketId, users: PortUsers) {
-        let Some(connection) = self.connections.get(&id) else { return };
+        let Some(connection) = self.connections.get(&id) else {
+            return;
+        };
         if let Some(waiting) = self.waiting.get_mut(connection) {
             waiting.users = Some(users);
         } else if let Some(socket) = self.open.get_mut(connection) {
@@ -100,14 +117,30 @@ impl Sockets {
         queues: &mut Queues,
     ) -> Option<(SocketId, Vec<Bytes>)> {
         let connection = *self.waiting.keys().next()?;
-        let Waiting { id, name, peer, users, received } = self.waiting.remove(&connection)?;
+        let Waiting {
+            id,
+            name,
+            peer,
+            users,
+            received,
+        } = self.waiting.remove(&connection)?;
         let mut protocol = Protocol::new(now, connection, name, peer);
         if let Some(users) = users {
             protocol.set_port_users(users);
         }
         if refuses_jms && !peer.is_in_process && matches!(protocol, Protocol::Jms(_)) {
-            let evicted = tabmq_queues::Output::Evicted { connection, reason: NOT_SEPARATE.to_owned() };
-            protocol.output(evicted, &mut Context { now, broker: &mut self.broker, queues });
+            let evicted = tabmq_queues::Output::Evicted {
+                connection,
+                reason: NOT_SEPARATE.to_owned(),
+            };
+            protocol.output(
+                evicted,
+                &mut Context {
+                    now,
+                    broker: &mut self.broker,
+                    queues,
+                },
+            );
         }
         let socket = Socket {
             id,
@@ -127,8 +160,10 @@ impl Sockets {
 
     /// Keeps the bytes of a waiting socket.
     pub fn keep(&mut self, id: SocketId, bytes: Bytes) {
-        if let Some(waiting) =
-            self.connections.get(&id).and_then(|connection| self.waiting.get_mut(connection))
+        if let Some(waiting) = self
+            .connections
+            .get(&id)
+            .and_then(|connection| self.waiting.get_mut(connection))
         {
             waiting.received.push(bytes);
         }
@@ -152,21 +187,39 @@ impl Sockets {
         block: Option<Block>,
         queues: &mut Queues,
     ) {
-        let Some(&connection) = self.connections.get(&id) else { return };
+        let Some(&connection) = self.connections.get(&id) else {
+            return;
+        };
         if let Some(block) = block {
             self.block(now, connection, block, queues);
         }
         if let Some((socket, broker)) = self.touch(connection) {
-            socket.protocol.receive(bytes, &mut Context { now, broker, queues });
+            socket.protocol.receive(
+                bytes,
+                &mut Context {
+                    now,
+                    broker,
+                    queues,
+                },
+            );
         }
     }
 
     fn block(&mut self, now: Instant, connection: ConnectionId, block: Block, queues: &mut Queues) {
-        let Some((socket, broker)) = self.touch(connection).filter(|(socket, _)| socket.block != Some(block))
+        let Some((socket, broker)) = self
+            .touch(connection)
+            .filter(|(socket, _)| socket.block != Some(block))
         else {
             return;
         };
-        socket.protocol.set_block(Some(block), &mut Context { now, broker, queues });
+        socket.protocol.set_block(
+            Some(block),
+            &mut Context {
+                now,
+                broker,
+                queues,
+            },
+        );
         if socket.block.replace(block).is_none() {
             self.blocked.push_back(connection);
         }
@@ -195,17 +248,28 @@ impl Sockets {
 
     /// Lets the socket go on that has been blocked longest. False if there is none.
     pub fn unblock_next(&mut self, now: Instant, queues: &mut Queues) -> bool {
-        let Some(connection) = self.blocked.pop_front() else { return false };
+        let Some(connection) = self.blocked.pop_front() else {
+            return false;
+        };
         if let Some((socket, broker)) = self.touch(connection) {
             socket.block = None;
-            socket.protocol.set_block(None, &mut Context { now, broker, queues });
+            socket.protocol.set_block(
+                None,
+                &mut Context {
+                    now,
+                    broker,
+                    queues,
+                },
+            );
         }
         true
     }
 
     /// This many more bytes have reached a client.
     pub fn written(&mut self, id: SocketId, bytes: usize, queues: &mut Queues) {
-        let Some(&connection) = self.connections.get(&id) else { return };
+        let Some(&connection) = self.connections.get(&id) else {
+            return;
+        };
         if let Some((socket, _)) = self.touch(connection) {
             socket.unwritten = socket.unwritten.saturating_sub(bytes);
             socket.check_window(connection, queues);
@@ -221,7 +285,14 @@ impl Sockets {
         queues: &mut Queues,
     ) {
         if let Some((socket, broker)) = self.touch(connection) {
-            socket.protocol.output(output, &mut Context { now, broker, queues });
+            socket.protocol.output(
+                output,
+                &mut Context {
+                    now,
+                    broker,
+                    queues,
+                },
+            );
             socket.check_window(connection, queues);
         } else {
             self.closing.extend(self.cut.remove(&connection));
@@ -232,7 +303,9 @@ impl Sockets {
     fn disrupt(&mut self, now: Instant, queues: &mut Queues) -> bool {
         let mut has_cut = false;
         while let Some((connection, disruption)) = queues.faults().disruptions.pop_front() {
-            let Some((socket, _)) = self.touch(connection) else { continue };
+            let Some((socket, _)) = self.touch(connection) else {
+                continue;
+            };
             if let Disruption::Delay(until) = disruption {
                 socket.delayed_until = socket.delayed_until.max(until);
                 continue;
@@ -240,7 +313,10 @@ impl Sockets {
             let id = socket.id;
             self.remove(now, id, Some(queues));
             self.cut.insert(connection, id);
-            queues.sync(SessionId { connection, number: 0 });
+            queues.sync(SessionId {
+                connection,
+                number: 0,
+            });
             has_cut = true;
         }
         has_cut
@@ -249,10 +325,16 @@ impl Sockets {
     /// Tells the protocols that a reset has deleted all messages, and ends the delays of injected faults.
     pub fn messages_deleted(&mut self, now: Instant, queues: &mut Queues) {
         for connection in Vec::from_iter(self.open.keys().copied()) {
-            let Some((socket, broker)) = self.touch(connection) else { continue };
+            let Some((socket, broker)) = self.touch(connection) else {
+                continue;
+            };
             socket.delayed_until = Instant::default();
             socket.delayed.iter_mut().for_each(|(at, _)| *at = now);
-            socket.protocol.messages_deleted(&mut Context { now, broker, queues });
+            socket.protocol.messages_deleted(&mut Context {
+                now,
+                broker,
+                queues,
+            });
         }
     }
 
@@ -263,15 +345,25 @@ impl Sockets {
 
     /// Serves the connections of jobs that were touched, that wait, or whose jobs have changed. True if it must be called again,
     /// after the queues' new outputs.
-    pub fn serve_jobs(&mut self, now: Instant, is_blocked: bool, is_full: bool, queues: &mut Queues) -> bool {
+    pub fn serve_jobs(
+        &mut self,
+        now: Instant,
+        is_blocked: bool,
+        is_full: bool,
+        queues: &mut Queues,
+    ) -> bool {
         let mut has_worked = false;
         let mut news = Vec::new();
 
         self.jobs.wake_changed(queues);
         for connection in self.jobs.take_due() {
-            let Some(socket) = self.open.get_mut(&connection) else { continue };
+            let Some(socket) = self.open.get_mut(&connection) else {
+                continue;
+            };
             socket.list(connection, &mut self.touched);
-            let Protocol::Jobs(jobs) = &mut socket.protocol else { continue };
+            let Protocol::Jobs(jobs) = &mut socket.protocol else {
+                continue;
+            };
 
             let was_open = jobs.jobs_name().is_some();
             has_worked |= jobs.serve(now, is_blocked, is_full, queues);
@@ -288,7 +380,14 @@ impl Sockets {
 
         for (name, notices) in news {
             for connection in self.jobs.of(&name) {
-                if let Some((Socket { protocol: Protocol::Jobs(jobs), .. }, _)) = self.touch(connection) {
+                if let Some((
+                    Socket {
+                        protocol: Protocol::Jobs(jobs),
+                        ..
+                    },
+                    _,
+                )) = self.touch(connection)
+                {
                     jobs.tell(&notices, queues);
                 }
             }
@@ -303,7 +402,9 @@ impl Sockets {
 
     /// Forgets a socket, and takes its connection from the queues.
     pub fn remove(&mut self, now: Instant, id: SocketId, queues: Option<&mut Queues>) {
-        let Some(connection) = self.connections.remove(&id) else { return };
+        let Some(connection) = self.connections.remove(&id) else {
+            return;
+        };
         self.waiting.remove(&connection);
         if let (Some(mut socket), Some(queues)) = (self.open.remove(&connection), queues) {
             if let Protocol::Jobs(jobs) = &socket.protocol
@@ -311,7 +412,11 @@ impl Sockets {
             {
                 self.jobs.remove(name, connection);
             }
-            socket.protocol.end(&mut Context { now, broker: &mut self.broker, queues });
+            socket.protocol.end(&mut Context {
+                now,
+                broker: &mut self.broker,
+                queues,
+            });
             queues.disconnect(connection);
             socket.timer.map(|at| self.timers.remove(&(at, connection)));
             if socket.block.is_some() {
@@ -326,17 +431,28 @@ impl Sockets {
             self.timers.remove(&(at, connection));
             if let Some((socket, broker)) = self.touch(connection) {
                 socket.timer = None;
-                socket.protocol.tick(&mut Context { now, broker, queues });
+                socket.protocol.tick(&mut Context {
+                    now,
+                    broker,
+                    queues,
+                });
             }
         }
     }
 
     /// Hands the host what the sockets have for it. True if one has closed, so that the queues may have new outputs.
-    pub fn flush(&mut self, now: Instant, queues: &mut Queues, outputs: &mut VecDeque<Output>) -> bool {
+    pub fn flush(
+        &mut self,
+        now: Instant,
+        queues: &mut Queues,
+        outputs: &mut VecDeque<Output>,
+    ) -> bool {
         let mut has_closed = self.disrupt(now, queues);
         outputs.extend(self.closing.drain(..).map(Output::Close));
         for connection in std::mem::take(&mut self.touched) {
-            let Some(socket) = self.open.get_mut(&connection) else { continue };
+            let Some(socket) = self.open.get_mut(&connection) else {
+                continue;
+            };
             socket.is_touched = false;
             let (read, sent) = socket.flush(now, socket.protocol.is_closed(), outputs);
             queues.count_bytes(connection, read, sent);
@@ -349,11 +465,17 @@ impl Sockets {
             }
             socket.check_window(connection, queues);
             // Each frame moves the heartbeat's deadline back. The timer stays, and finds nothing due.
-            let deadline = socket.protocol.deadline().filter(|_| !socket.protocol.is_closed());
+            let deadline = socket
+                .protocol
+                .deadline()
+                .filter(|_| !socket.protocol.is_closed());
             if let Some(at) = earliest(deadline, socket.delayed.front().map(|(at, _)| *at))
                 .filter(|at| socket.timer.is_none_or(|set| *at < set))
             {
-                socket.timer.replace(at).map(|set| self.timers.remove(&(set, connection)));
+                socket
+                    .timer
+                    .replace(at)
+                    .map(|set| self.timers.remove(&(set, connection)));
                 self.timers.insert((at, connection));
             }
         }
@@ -371,8 +493,15 @@ impl Sockets {
         let mut all = std::mem::take(self);
         if let Some(queues) = queues {
             for (&connection, socket) in &mut all.open {
-                let evicted = tabmq_queues::Output::Evicted { connection, reason: reason.to_owned() };
-                let context = &mut Context { now, broker: &mut all.broker, queues };
+                let evicted = tabmq_queues::Output::Evicted {
+                    connection,
+                    reason: reason.to_owned(),
+                };
+                let context = &mut Context {
+                    now,
+                    broker: &mut all.broker,
+                    queues,
+                };
                 socket.protocol.output(evicted, context);
                 socket.flush(now.max(socket.delayed_until), true, outputs);
                 socket.protocol.end(context);
@@ -385,7 +514,9 @@ impl Sockets {
 
     /// Moves all deadlines back. A timer that is then too early finds nothing due.
     pub fn postpone(&mut self, by: Duration) {
-        self.open.values_mut().for_each(|socket| socket.protocol.postpone(by));
+        self.open
+            .values_mut()
+            .for_each(|socket| socket.protocol.postpone(by));
     }
 
     /// When `tick` is due.
@@ -404,7 +535,11 @@ impl Socket {
 
     /// Deliveries stop at a full window, and go on at half of it.
     fn check_window(&mut self, connection: ConnectionId, queues: &mut Queues) {
-        let bound = if self.is_writable { WINDOW_BYTES } else { WINDOW_BYTES / 2 };
+        let bound = if self.is_writable {
+            WINDOW_BYTES
+        } else {
+            WINDOW_BYTES / 2
+        };
         let is_writable = self.unwritten + self.protocol.unsent_bytes() < bound;
         if std::mem::replace(&mut self.is_writable, is_writable) != is_writable {
             queues.set_writable(connection, is_writable);
@@ -413,7 +548,12 @@ impl Socket {
 
     /// Beyond the window the bytes stay with the protocol, which stops reading a client that only sends requests.
     /// Returns the numbers of bytes that were read and sent.
-    fn flush(&mut self, now: Instant, is_last: bool, outputs: &mut VecDeque<Output>) -> (usize, usize) {
+    fn flush(
+        &mut self,
+        now: Instant,
+        is_last: bool,
+        outputs: &mut VecDeque<Output>,
+    ) -> (usize, usize) {
         let unwritten = self.unwritten;
         while let Some((_, bytes)) = self.delayed.pop_front_if(|(at, _)| *at <= now) {
             outputs.push_back(Output::Send(self.id, bytes));

@@ -85,7 +85,12 @@ impl Speaker for tabmq_amqp::Connection {
     }
 
     fn set_block(&mut self, block: Option<Block>, context: &mut Context) {
-        self.set_blocked(context.now, block.map(|it| it.reason), is_alarm(block), context.queues);
+        self.set_blocked(
+            context.now,
+            block.map(|it| it.reason),
+            is_alarm(block),
+            context.queues,
+        );
     }
 
     fn tick(&mut self, context: &mut Context) {
@@ -105,7 +110,12 @@ impl Speaker for tabmq_amqp1::rabbitmq::Connection {
     }
 
     fn set_block(&mut self, block: Option<Block>, context: &mut Context) {
-        self.set_blocked(context.now, block.is_some(), is_alarm(block), context.queues);
+        self.set_blocked(
+            context.now,
+            block.is_some(),
+            is_alarm(block),
+            context.queues,
+        );
     }
 
     fn tick(&mut self, context: &mut Context) {

@@ -53,12 +53,16 @@ pub struct Frame {
 impl Frame {
     /// The value of a header.
     pub fn header(&self, name: &str) -> Option<&Bytes> {
-        self.headers.iter().find(|(key, _)| key == name).map(|(_, value)| value)
+        self.headers
+            .iter()
+            .find(|(key, _)| key == name)
+            .map(|(_, value)| value)
     }
 
     /// The same as text.
     pub fn text(&self, name: &str) -> Option<String> {
-        self.header(name).map(|value| String::from_utf8_lossy(value).into_owned())
+        self.header(name)
+            .map(|value| String::from_utf8_lossy(value).into_owned())
     }
 
     /// Reads the bytes whose length `Splitter::measure` has given.
@@ -71,19 +75,34 @@ impl Frame {
                 return Err("The maximum number of headers was exceeded: 1000");
             }
             let (name, value) = split_header(line);
-            let value = if version == Version::V1_0 { value.trim_ascii() } else { value };
+            let value = if version == Version::V1_0 {
+                value.trim_ascii()
+            } else {
+                value
+            };
             let [name, value] = [name, value].map(|text| unescape(whole.slice_ref(text), version));
             if headers.iter().all(|(earlier, _)| *earlier != name) {
                 headers.push((name, value));
             }
         }
-        Ok(Self { command, headers, body: whole.slice(head_bytes..whole.len() - 1), bytes: whole.len() })
+        Ok(Self {
+            command,
+            headers,
+            body: whole.slice(head_bytes..whole.len() - 1),
+            bytes: whole.len(),
+        })
     }
 }
 
 fn lines(head: &[u8], version: Version) -> impl Iterator<Item = &[u8]> {
-    let lines = head.split(|byte| *byte == b'\n').filter(|line| !matches!(line, [] | [b'\r']));
-    lines.map(move |line| line.strip_suffix(b"\r").filter(|_| version != Version::V1_1).unwrap_or(line))
+    let lines = head
+        .split(|byte| *byte == b'\n')
+        .filter(|line| !matches!(line, [] | [b'\r']));
+    lines.map(move |line| {
+        line.strip_suffix(b"\r")
+            .filter(|_| version != Version::V1_1)
+            .unwrap_or(line)
+    })
 }
 
 fn split_header(line: &[u8]) -> (&[u8], &[u8]) {
@@ -123,7 +142,10 @@ pub struct Splitter {
 impl Splitter {
     /// The number of line ends before the next frame, which the caller drops. 0 within a frame.
     pub fn padding(&self, input: &[u8]) -> usize {
-        input.iter().take_while(|byte| self.scanned == 0 && byte.is_ascii_whitespace()).count()
+        input
+            .iter()
+            .take_while(|byte| self.scanned == 0 && byte.is_ascii_whitespace())
+            .count()
     }
 
     /// The bytes of the head and of the whole frame with which `input` begins, if it is whole. `input` must only grow until then.
@@ -131,14 +153,19 @@ impl Splitter {
         if self.head.is_none() {
             self.head = self.find_head(input)?;
         }
-        let Some((head, length)) = self.head else { return Ok(None) };
+        let Some((head, length)) = self.head else {
+            return Ok(None);
+        };
         let end = match length.map(|length| (head + length, input.get(head + length))) {
             Some((end, Some(0))) => Some(end),
             Some((_, Some(_))) => {
                 return Err("content-length bytes were read and there was no trailing null byte");
             }
             Some((_, None)) => return Ok(None),
-            None => input[self.scanned..].iter().position(|byte| *byte == 0).map(|at| self.scanned + at),
+            None => input[self.scanned..]
+                .iter()
+                .position(|byte| *byte == 0)
+                .map(|at| self.scanned + at),
         };
         self.scanned = input.len();
         if end.unwrap_or(input.len()) - head > BODY_BYTES_MAX {
@@ -174,14 +201,20 @@ impl Splitter {
 }
 
 fn content_length(head: &[u8]) -> Result<Option<usize>, &'static str> {
-    let Some(value) = lines(head, Version::V1_2).find_map(|line| line.strip_prefix(b"content-length:"))
+    let Some(value) =
+        lines(head, Version::V1_2).find_map(|line| line.strip_prefix(b"content-length:"))
     else {
         return Ok(None);
     };
-    match std::str::from_utf8(value.trim_ascii()).ok().and_then(|digits| digits.parse::<i64>().ok()) {
+    match std::str::from_utf8(value.trim_ascii())
+        .ok()
+        .and_then(|digits| digits.parse::<i64>().ok())
+    {
         None => Err("Specified content-length is not a valid integer"),
         Some(..0) => Err("Specified content-length may not be negative"),
-        Some(length) if length > BODY_BYTES_MAX as i64 => Err("The maximum data length was exceeded: 16 MiB"),
+        Some(length) if length > BODY_BYTES_MAX as i64 => {
+            Err("The maximum data length was exceeded: 16 MiB")
+        }
         Some(length) => Ok(Some(length as usize)),
     }
 }

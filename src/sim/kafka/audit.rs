@@ -47,15 +47,30 @@ pub(super) fn committed_reader(client: ClientOptions) -> ConsumerOptions {
 
 impl Audit {
     pub(super) fn start(world: &mut World, clients: &mut Clients, client: ClientOptions) -> Self {
-        let handle =
-            clients.add(Consumer::new(ConsumerOptions { partition_bytes: 300, ..committed_reader(client) }));
+        let handle = clients.add(Consumer::new(ConsumerOptions {
+            partition_bytes: 300,
+            ..committed_reader(client)
+        }));
         handle.call(
             world,
-            ConsumerCall::Subscribe { topics: vec![TopicName::from(PAIRS)], from_beginning: true },
+            ConsumerCall::Subscribe {
+                topics: vec![TopicName::from(PAIRS)],
+                from_beginning: true,
+            },
         );
         handle.call(world, ConsumerCall::Start);
-        let poll = handle.call(world, ConsumerCall::Poll { batches_max: 4, wait: WAIT });
-        Self { handle, poll, seen: BTreeSet::new() }
+        let poll = handle.call(
+            world,
+            ConsumerCall::Poll {
+                batches_max: 4,
+                wait: WAIT,
+            },
+        );
+        Self {
+            handle,
+            poll,
+            seen: BTreeSet::new(),
+        }
     }
 
     pub(super) fn gather(&mut self, world: &mut World, checker: &Checker) -> Checked {
@@ -66,26 +81,47 @@ impl Audit {
             if let Ok(ConsumerReply::Batches(batches)) = result {
                 for batch in batches {
                     let tp = TopicPartition::new(batch.topic.as_str(), batch.partition);
-                    let names =
-                        batch.records.iter().filter_map(|record| RecordName::read(record.value.as_deref()?));
+                    let names = batch
+                        .records
+                        .iter()
+                        .filter_map(|record| RecordName::read(record.value.as_deref()?));
                     for name in names {
                         checker.transactions.seen(&name, &tp)?;
                         self.seen.insert((name, tp.clone()));
                     }
                     if let Some(next) = batch.records.last().map(|record| record.offset.0 + 1) {
                         let (topic, partition) = (batch.topic, batch.partition);
-                        self.handle.call(world, ConsumerCall::Processed { topic, partition, next });
+                        self.handle.call(
+                            world,
+                            ConsumerCall::Processed {
+                                topic,
+                                partition,
+                                next,
+                            },
+                        );
                     }
                 }
             }
-            self.poll = self.handle.call(world, ConsumerCall::Poll { batches_max: 4, wait: WAIT });
+            self.poll = self.handle.call(
+                world,
+                ConsumerCall::Poll {
+                    batches_max: 4,
+                    wait: WAIT,
+                },
+            );
         }
         Ok(())
     }
 
     /// A record that the consumer has still to get.
     pub(super) fn waits_for(&self, checker: &Checker) -> Option<String> {
-        let missing = checker.transactions.visible().find(|place| !self.seen.contains(place))?;
-        Some(format!("a consumer with read_committed has not got {} of {}", missing.0, missing.1))
+        let missing = checker
+            .transactions
+            .visible()
+            .find(|place| !self.seen.contains(place))?;
+        Some(format!(
+            "a consumer with read_committed has not got {} of {}",
+            missing.0, missing.1
+        ))
     }
 }

@@ -46,7 +46,10 @@ impl<C: Client> Driven<C> {
             self.news.set(true);
             match said {
                 Said::Reply(call, result) => {
-                    assert!(self.unanswered.remove(&call), "{call:?} was answered twice, or never called");
+                    assert!(
+                        self.unanswered.remove(&call),
+                        "{call:?} was answered twice, or never called"
+                    );
                     self.replies.push((now, call, result));
                 }
                 Said::Event(event) => self.events.push((now, event)),
@@ -69,7 +72,9 @@ impl<C: Client> Runs for Driven<C> {
     }
 
     fn take(&mut self, world: &mut World, what: &ToClient) -> bool {
-        let Some(input) = self.wired.input_for(what) else { return false };
+        let Some(input) = self.wired.input_for(what) else {
+            return false;
+        };
         self.give(world, input);
         true
     }
@@ -152,8 +157,15 @@ impl Clients {
             news: self.news.clone(),
         }));
         self.next_name += 1;
-        self.running.push(Running { name: self.next_name, client: driven.clone(), wake_at });
-        Handle { name: self.next_name, driven }
+        self.running.push(Running {
+            name: self.next_name,
+            client: driven.clone(),
+            wake_at,
+        });
+        Handle {
+            name: self.next_name,
+            driven,
+        }
     }
 
     /// True if any client has a new result or event since the last call.
@@ -163,7 +175,11 @@ impl Clients {
 
     /// Ends a client's process. Its connections close.
     pub fn kill<C: Client>(&mut self, world: &mut World, client: &Handle<C>) {
-        if let Some(at) = self.running.iter().position(|running| running.name == client.name) {
+        if let Some(at) = self
+            .running
+            .iter()
+            .position(|running| running.name == client.name)
+        {
             self.running.remove(at).client.borrow_mut().hang_up(world);
         }
     }
@@ -176,7 +192,11 @@ impl Clients {
     /// Runs the next event of the world or of a client. If that event is later than `until`, this only moves the time
     /// to `until` and returns false.
     pub fn step(&mut self, world: &mut World, until: Instant) -> bool {
-        let wake_at = self.running.iter().map(|running| running.wake_at.get()).fold(None, earliest);
+        let wake_at = self
+            .running
+            .iter()
+            .map(|running| running.wake_at.get())
+            .fold(None, earliest);
         let limit = wake_at.map_or(until, |at| at.min(until));
         let stepped = world.step(limit.max(world.now()));
         while let Some(what) = world.pop_inbox() {

@@ -34,17 +34,30 @@ impl ComputerFault {
     /// Draws the faults of a seed, for every other one. The generator's constant leaves the seeds that tests name without any.
     pub fn draw(seed: u64, brokers: usize, span: Duration) -> Vec<ComputerFault> {
         let mut rng = Rng::new(seed ^ 0x0c10_c030);
-        let count = if rng.below(2) == 0 { 0 } else { 1 + rng.below(4) };
-        let mut faults: Vec<_> = (0..count).map(|_| Self::draw_one(&mut rng, brokers, span)).collect();
+        let count = if rng.below(2) == 0 {
+            0
+        } else {
+            1 + rng.below(4)
+        };
+        let mut faults: Vec<_> = (0..count)
+            .map(|_| Self::draw_one(&mut rng, brokers, span))
+            .collect();
         faults.sort_by_key(|fault| fault.at_ms);
         faults
     }
 
     fn draw_one(rng: &mut Rng, brokers: usize, span: Duration) -> ComputerFault {
-        let (broker, seed) = (BrokerId(1 + rng.below(brokers as u64) as i32), rng.next_u64());
+        let (broker, seed) = (
+            BrokerId(1 + rng.below(brokers as u64) as i32),
+            rng.next_u64(),
+        );
         // All jumps together stay below a day, after which brokers rightly forget idempotent producers.
         let hours_ms = (HOUR_MS + rng.below(4 * HOUR_MS)) as i64;
-        let by_ms = if rng.below(2) == 0 { hours_ms } else { 200 + rng.below(10_000) as i64 };
+        let by_ms = if rng.below(2) == 0 {
+            hours_ms
+        } else {
+            200 + rng.below(10_000) as i64
+        };
         let (kind, for_ms) = match rng.below(9) {
             0 | 1 => (Kind::Sleep { ms: hours_ms }, 1),
             2 => (Kind::Jump { by_ms }, 1),
@@ -53,7 +66,11 @@ impl ComputerFault {
             7 => (Kind::Stall { broker }, 500 + rng.below(7000)),
             _ => (Kind::Hang { broker, seed }, 500 + rng.below(7000)),
         };
-        ComputerFault { at_ms: rng.below(span.as_millis() as u64), for_ms, kind }
+        ComputerFault {
+            at_ms: rng.below(span.as_millis() as u64),
+            for_ms,
+            kind,
+        }
     }
 
     /// True if the fault does nothing but move the date.
@@ -76,7 +93,13 @@ impl ComputerFault {
 
 impl fmt::Display for ComputerFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "at {:>5} ms, for {:>4} ms: {}", self.at_ms, self.for_ms, self.name())?;
+        write!(
+            f,
+            "at {:>5} ms, for {:>4} ms: {}",
+            self.at_ms,
+            self.for_ms,
+            self.name()
+        )?;
         match self.kind {
             Kind::Sleep { ms } | Kind::Jump { by_ms: ms } => write!(f, " ({} ms)", ms.abs()),
             Kind::Stall { broker } | Kind::Hang { broker, .. } => write!(f, " in broker {broker}"),

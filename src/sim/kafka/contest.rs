@@ -21,11 +21,19 @@ const TIMEOUT_MS: i32 = 5000;
 /// voters. Does nothing without a leader.
 pub(super) fn begin(world: &mut World, brokers: usize, seed: u64) {
     let mut rng = Rng::new(seed);
-    let all: Vec<(BrokerId, &Broker)> =
-        world.ids().into_iter().filter_map(|id| Some((id, world.broker(id)?))).collect();
-    let Some((leader, voters)) = leader_and_others(world) else { return };
+    let all: Vec<(BrokerId, &Broker)> = world
+        .ids()
+        .into_iter()
+        .filter_map(|id| Some((id, world.broker(id)?)))
+        .collect();
+    let Some((leader, voters)) = leader_and_others(world) else {
+        return;
+    };
     let mut changes: Vec<Request> = Vec::new();
-    for (id, broker) in all.iter().filter(|(id, _)| *id != leader && id.0 as usize <= brokers) {
+    for (id, broker) in all
+        .iter()
+        .filter(|(id, _)| *id != leader && id.0 as usize <= brokers)
+    {
         let directory = broker.quorum().directory();
         let change = match voters.contains(id) {
             true => remove(*id, directory),
@@ -34,7 +42,9 @@ pub(super) fn begin(world: &mut World, brokers: usize, seed: u64) {
         // The leader may accept the first change that reaches it.
         changes.insert(rng.below(changes.len() as u64 + 1) as usize, change);
     }
-    voters.into_iter().for_each(|voter| world.split(leader, voter));
+    voters
+        .into_iter()
+        .for_each(|voter| world.split(leader, voter));
     let conn = world.connect(leader);
     for (number, change) in changes.into_iter().enumerate() {
         // The responses do not matter: the log shows what was changed.
@@ -46,22 +56,30 @@ pub(super) fn begin(world: &mut World, brokers: usize, seed: u64) {
 
 /// Cuts the leader off from the other voters and stops its clock. Does nothing without a leader.
 pub(super) fn depose_unaware(world: &mut World) {
-    let Some((leader, voters)) = leader_and_others(world) else { return };
-    voters.into_iter().for_each(|voter| world.split(leader, voter));
+    let Some((leader, voters)) = leader_and_others(world) else {
+        return;
+    };
+    voters
+        .into_iter()
+        .for_each(|voter| world.split(leader, voter));
     world.stop_clock(leader);
 }
 
 /// The quorum's leader and the other voters.
 fn leader_and_others(world: &World) -> Option<(BrokerId, Vec<BrokerId>)> {
-    let brokers = world.ids().into_iter().filter_map(|id| Some((id, world.broker(id)?.quorum())));
+    let brokers = world
+        .ids()
+        .into_iter()
+        .filter_map(|id| Some((id, world.broker(id)?.quorum())));
     let leaders = brokers.filter(|(_, quorum)| quorum.is_leader());
     let (leader, quorum) = leaders.max_by_key(|(_, quorum)| quorum.epoch())?;
     Some((leader, quorum.voters().filter(|id| *id != leader).collect()))
 }
 
 fn add(id: BrokerId, directory: Uuid) -> Request {
-    let listener =
-        Listener::default().with_host(StrBytes::from_string(format!("broker-{id}"))).with_port(9092);
+    let listener = Listener::default()
+        .with_host(StrBytes::from_string(format!("broker-{id}")))
+        .with_port(9092);
     AddRaftVoterRequest::default()
         .with_cluster_id(None)
         .with_timeout_ms(TIMEOUT_MS)

@@ -31,7 +31,11 @@ pub enum FaultKind {
     /// The broker crashes. Some of the storage operations in flight take effect, and one may take effect in part.
     Crash { broker: BrokerId, seed: u64 },
     /// The broker crashes after this many more storage operations, before it gets the result of the last one.
-    CrashAfterIos { broker: BrokerId, ios: u64, seed: u64 },
+    CrashAfterIos {
+        broker: BrokerId,
+        ios: u64,
+        seed: u64,
+    },
     /// All brokers crash at once, as in a closed tab. In a run, the seed may also shut them down cleanly, damage the
     /// storage of one, and delay their starts: see `outage`.
     CrashAll { seed: u64 },
@@ -60,7 +64,11 @@ pub enum FaultKind {
     /// The connections between two brokers close and can't be opened.
     LinkDown { a: BrokerId, b: BrokerId },
     /// Messages between two brokers take longer.
-    SlowLink { a: BrokerId, b: BrokerId, by_ms: u64 },
+    SlowLink {
+        a: BrokerId,
+        b: BrokerId,
+        by_ms: u64,
+    },
     /// Clients can't reach the broker, and its responses to them are lost.
     HideFromClients { broker: BrokerId },
     /// The connections of all clients to the broker close.
@@ -94,12 +102,20 @@ impl fmt::Display for Fault {
         match &self.kind {
             FaultKind::Crash { broker, .. } => write!(f, "{} crashes", Named(broker)),
             FaultKind::CrashAfterIos { broker, ios, .. } => {
-                write!(f, "{} crashes after {ios} more storage operations", Named(broker))
+                write!(
+                    f,
+                    "{} crashes after {ios} more storage operations",
+                    Named(broker)
+                )
             }
             FaultKind::CrashAll { .. } => write!(f, "all brokers end"),
-            FaultKind::CrashOthers { but, .. } => write!(f, "all brokers except {} crash", Named(but)),
+            FaultKind::CrashOthers { but, .. } => {
+                write!(f, "all brokers except {} crash", Named(but))
+            }
             FaultKind::PowerLoss { broker, .. } => write!(f, "{} loses power", Named(broker)),
-            FaultKind::LoseStorage { broker, .. } => write!(f, "{} loses its storage", Named(broker)),
+            FaultKind::LoseStorage { broker, .. } => {
+                write!(f, "{} loses its storage", Named(broker))
+            }
             FaultKind::Stop { broker } => write!(f, "{} has a controlled shutdown", Named(broker)),
             FaultKind::Pause { broker } => write!(f, "{} is paused", Named(broker)),
             FaultKind::StopClock { broker } => write!(f, "{}'s clock stands still", Named(broker)),
@@ -110,32 +126,62 @@ impl fmt::Display for Fault {
                 write!(f, "messages from {} to {} are lost", Named(from), Named(to))
             }
             FaultKind::CutBoth { a, b } => {
-                write!(f, "{} and {} are cut off from each other", Named(a), Named(b))
+                write!(
+                    f,
+                    "{} and {} are cut off from each other",
+                    Named(a),
+                    Named(b)
+                )
             }
-            FaultKind::Isolate { broker } => write!(f, "{} is cut off from all others", Named(broker)),
+            FaultKind::Isolate { broker } => {
+                write!(f, "{} is cut off from all others", Named(broker))
+            }
             FaultKind::LinkDown { a, b } => {
                 write!(f, "the connections of {} and {} close", Named(a), Named(b))
             }
             FaultKind::SlowLink { a, b, by_ms } => {
-                write!(f, "the link of {} and {} is slower by up to {by_ms} ms", Named(a), Named(b))
+                write!(
+                    f,
+                    "the link of {} and {} is slower by up to {by_ms} ms",
+                    Named(a),
+                    Named(b)
+                )
             }
-            FaultKind::HideFromClients { broker } => write!(f, "clients can't reach {}", Named(broker)),
+            FaultKind::HideFromClients { broker } => {
+                write!(f, "clients can't reach {}", Named(broker))
+            }
             FaultKind::DropClients { broker } => {
                 write!(f, "clients lose their connections to {}", Named(broker))
             }
             FaultKind::SlowDisk { broker, by_ms } => {
-                write!(f, "{}'s storage is slower by up to {by_ms} ms", Named(broker))
+                write!(
+                    f,
+                    "{}'s storage is slower by up to {by_ms} ms",
+                    Named(broker)
+                )
             }
             FaultKind::FailDisk { broker } => write!(f, "{}'s writes fail", Named(broker)),
             FaultKind::FullDisk { broker } => write!(f, "{}'s quota is used up", Named(broker)),
-            FaultKind::KillConsumer { index, silent: false } => write!(f, "consumer {index} is killed"),
+            FaultKind::KillConsumer {
+                index,
+                silent: false,
+            } => write!(f, "consumer {index} is killed"),
             FaultKind::ContestVoters { .. } => {
-                write!(f, "the quorum's leader is cut off from the other voters, and asked to change them")
+                write!(
+                    f,
+                    "the quorum's leader is cut off from the other voters, and asked to change them"
+                )
             }
             FaultKind::DeposeUnaware => {
-                write!(f, "the quorum's leader is cut off from the other voters, and its clock stands still")
+                write!(
+                    f,
+                    "the quorum's leader is cut off from the other voters, and its clock stands still"
+                )
             }
-            FaultKind::KillConsumer { index, silent: true } => {
+            FaultKind::KillConsumer {
+                index,
+                silent: true,
+            } => {
                 write!(f, "consumer {index} stops without closing its connections")
             }
         }
@@ -166,7 +212,10 @@ pub fn draw_contest(seed: u64, brokers: usize, span: Duration) -> Option<Fault> 
     (rng.below(CONTESTS_ONE_IN) == 0).then(|| Fault {
         at_ms: rng.below(span.as_millis() as u64),
         for_ms: 300 + rng.below(2500),
-        kind: FaultKind::ContestVoters { brokers, seed: rng.next_u64() },
+        kind: FaultKind::ContestVoters {
+            brokers,
+            seed: rng.next_u64(),
+        },
     })
 }
 
@@ -181,12 +230,18 @@ pub fn draw_return(seed: u64, brokers: usize, span: Duration) -> Vec<Fault> {
     if rng.below(RETURNS_ONE_IN) != 0 {
         return Vec::new();
     }
-    let (any, last) = (BrokerId(1 + rng.below(brokers as u64) as i32), BrokerId(brokers as i32));
+    let (any, last) = (
+        BrokerId(1 + rng.below(brokers as u64) as i32),
+        BrokerId(brokers as i32),
+    );
     let (away, kind, for_ms, before_ms) = match rng.below(2) {
         // A voter would have to take part in the next election; the last broker is not a voter at first.
         0 if brokers > VOTERS => (last, FaultKind::DeposeUnaware, 3500, 1500 + rng.below(2000)),
         _ => {
-            let kind = FaultKind::CrashOthers { but: any, seed: rng.next_u64() };
+            let kind = FaultKind::CrashOthers {
+                but: any,
+                seed: rng.next_u64(),
+            };
             (any, kind, 20 + rng.below(200), 50 + rng.below(350))
         }
     };
@@ -194,8 +249,16 @@ pub fn draw_return(seed: u64, brokers: usize, span: Duration) -> Vec<Fault> {
     let back_ms = at_ms + before_ms;
     let away_ms = (AWAY_MIN_MS + rng.below(2500)).min(back_ms);
     vec![
-        Fault { at_ms: back_ms - away_ms, for_ms: away_ms, kind: FaultKind::Pause { broker: away } },
-        Fault { at_ms, for_ms, kind },
+        Fault {
+            at_ms: back_ms - away_ms,
+            for_ms: away_ms,
+            kind: FaultKind::Pause { broker: away },
+        },
+        Fault {
+            at_ms,
+            for_ms,
+            kind,
+        },
     ]
 }
 
@@ -230,26 +293,50 @@ fn draw_kind(rng: &mut Rng, brokers: usize, consumers: usize) -> FaultKind {
     let seed = rng.next_u64();
     match rng.below(30) {
         0..=3 => FaultKind::Crash { broker, seed },
-        4..=7 => FaultKind::CrashAfterIos { broker, ios: 1 + rng.below(30), seed },
+        4..=7 => FaultKind::CrashAfterIos {
+            broker,
+            ios: 1 + rng.below(30),
+            seed,
+        },
         8 => FaultKind::CrashAll { seed },
         9 | 10 => FaultKind::PowerLoss { broker, seed },
         11 => FaultKind::Stop { broker },
         12 | 13 => FaultKind::Pause { broker },
         14 => FaultKind::StopClock { broker },
-        15 => FaultKind::JumpClock { broker, by_ms: 200 + rng.below(5000) },
-        16 | 17 => FaultKind::Cut { from: broker, to: other },
-        18 => FaultKind::CutBoth { a: broker, b: other },
+        15 => FaultKind::JumpClock {
+            broker,
+            by_ms: 200 + rng.below(5000),
+        },
+        16 | 17 => FaultKind::Cut {
+            from: broker,
+            to: other,
+        },
+        18 => FaultKind::CutBoth {
+            a: broker,
+            b: other,
+        },
         19 | 20 => FaultKind::Isolate { broker },
-        21 => FaultKind::LinkDown { a: broker, b: other },
-        22 => FaultKind::SlowLink { a: broker, b: other, by_ms: 20 + rng.below(400) },
+        21 => FaultKind::LinkDown {
+            a: broker,
+            b: other,
+        },
+        22 => FaultKind::SlowLink {
+            a: broker,
+            b: other,
+            by_ms: 20 + rng.below(400),
+        },
         23 => FaultKind::HideFromClients { broker },
         24 => FaultKind::DropClients { broker },
-        25 => FaultKind::SlowDisk { broker, by_ms: 20 + rng.below(400) },
+        25 => FaultKind::SlowDisk {
+            broker,
+            by_ms: 20 + rng.below(400),
+        },
         26 | 27 => FaultKind::FailDisk { broker },
         28 => FaultKind::FullDisk { broker },
-        _ => {
-            FaultKind::KillConsumer { index: rng.below(consumers as u64) as usize, silent: rng.below(2) == 0 }
-        }
+        _ => FaultKind::KillConsumer {
+            index: rng.below(consumers as u64) as usize,
+            silent: rng.below(2) == 0,
+        },
     }
 }
 
@@ -258,7 +345,9 @@ impl FaultKind {
     pub fn begin(&self, world: &mut World) {
         match *self {
             FaultKind::Crash { broker, seed } => world.crash_midway(broker, Rng::new(seed)),
-            FaultKind::CrashAfterIos { broker, ios, seed } => world.crash_after_ios(broker, ios, seed),
+            FaultKind::CrashAfterIos { broker, ios, seed } => {
+                world.crash_after_ios(broker, ios, seed)
+            }
             FaultKind::CrashAll { seed } => crash_all(world, None, seed),
             FaultKind::CrashOthers { but, seed } => crash_all(world, Some(but), seed),
             FaultKind::PowerLoss { broker, seed } => world.lose_power(broker, Rng::new(seed)),
@@ -273,14 +362,20 @@ impl FaultKind {
             FaultKind::CutBoth { a, b } => cut_both(world, a, b, true),
             FaultKind::Isolate { broker } => isolate(world, broker, true),
             FaultKind::LinkDown { a, b } => world.set_link_down(a, b, true),
-            FaultKind::SlowLink { a, b, by_ms } => world.slow_link(a, b, Duration::from_millis(by_ms)),
+            FaultKind::SlowLink { a, b, by_ms } => {
+                world.slow_link(a, b, Duration::from_millis(by_ms))
+            }
             FaultKind::HideFromClients { broker } => world.hide_from_clients(broker, true),
             FaultKind::DropClients { broker } => world.drop_clients(broker),
             FaultKind::SlowDisk { broker, by_ms } => {
                 world.slow_storage(broker, Duration::from_millis(by_ms));
             }
             FaultKind::FailDisk { broker } => {
-                fail(world, broker, Some(IoError::Other("the disk is broken".to_owned())));
+                fail(
+                    world,
+                    broker,
+                    Some(IoError::Other("the disk is broken".to_owned())),
+                );
             }
             FaultKind::FullDisk { broker } => fill(world, broker, Some(1)),
             FaultKind::ContestVoters { brokers, seed } => contest::begin(world, brokers, seed),
@@ -339,7 +434,9 @@ impl FaultKind {
             }
             FaultKind::FailDisk { broker } => fail(world, broker, None),
             FaultKind::FullDisk { broker } => fill(world, broker, None),
-            FaultKind::JumpClock { .. } | FaultKind::DropClients { .. } | FaultKind::KillConsumer { .. } => {}
+            FaultKind::JumpClock { .. }
+            | FaultKind::DropClients { .. }
+            | FaultKind::KillConsumer { .. } => {}
         }
     }
 }

@@ -56,8 +56,16 @@ pub(super) enum Happening {
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Stream {
-    Peer { from: BrokerId, to: BrokerId, lane: Lane, request: bool },
-    Client { conn: ClientConn, up: bool },
+    Peer {
+        from: BrokerId,
+        to: BrokerId,
+        lane: Lane,
+        request: bool,
+    },
+    Client {
+        conn: ClientConn,
+        up: bool,
+    },
     Storage(BrokerId),
 }
 
@@ -66,9 +74,12 @@ impl Stream {
     pub(super) fn number(self) -> u64 {
         let of = |id: BrokerId| u64::from(id.0.unsigned_abs());
         match self {
-            Stream::Peer { from, to, lane, request } => {
-                of(from) << 36 | of(to) << 4 | (lane as u64) << 1 | u64::from(request)
-            }
+            Stream::Peer {
+                from,
+                to,
+                lane,
+                request,
+            } => of(from) << 36 | of(to) << 4 | (lane as u64) << 1 | u64::from(request),
             Stream::Storage(id) => 1 << 62 | of(id),
             Stream::Client { conn, up } => 1 << 63 | conn.0 << 1 | u64::from(up),
         }
@@ -78,7 +89,11 @@ impl Stream {
 /// Adds one more event to a digest.
 pub(super) fn digest(before: u64, at: Instant, happening: &Happening) -> u64 {
     let (kind, whom, bytes) = match happening {
-        Happening::ToBroker { id, input: Input::Frame { bytes, .. }, .. } => (1, id.0 as u64, Some(bytes)),
+        Happening::ToBroker {
+            id,
+            input: Input::Frame { bytes, .. },
+            ..
+        } => (1, id.0 as u64, Some(bytes)),
         Happening::ToBroker { id, .. } => (2, id.0 as u64, None),
         Happening::Io { id, .. } => (3, id.0 as u64, None),
         Happening::Wake { id, .. } => (4, id.0 as u64, None),
@@ -90,5 +105,9 @@ pub(super) fn digest(before: u64, at: Instant, happening: &Happening) -> u64 {
     // The multiplier is FNV's. Any odd number that mixes well would do.
     [at.0, kind, whom, bytes]
         .into_iter()
-        .fold(before, |digest, part| (digest ^ part).wrapping_mul(0x0000_0100_0000_01b3).rotate_left(23))
+        .fold(before, |digest, part| {
+            (digest ^ part)
+                .wrapping_mul(0x0000_0100_0000_01b3)
+                .rotate_left(23)
+        })
 }

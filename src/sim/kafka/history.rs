@@ -55,7 +55,10 @@ impl Committed {
     /// The end of the records that were committed before `epoch`. (Records that were written in an earlier epoch may be
     /// committed much later.)
     pub fn end_before(&self, epoch: LeaderEpoch) -> Offset {
-        self.ends.range(..epoch).next_back().map_or(Offset::ZERO, |(_, end)| *end)
+        self.ends
+            .range(..epoch)
+            .next_back()
+            .map_or(Offset::ZERO, |(_, end)| *end)
     }
 
     /// The batch that begins at `base`.
@@ -65,7 +68,11 @@ impl Committed {
 
     /// The batch that has `offset`, and begins before it.
     pub fn batch_around(&self, offset: Offset) -> Option<&BatchMark> {
-        self.batches.range(..offset).next_back().map(|(_, batch)| batch).filter(|batch| batch.next > offset)
+        self.batches
+            .range(..offset)
+            .next_back()
+            .map(|(_, batch)| batch)
+            .filter(|batch| batch.next > offset)
     }
 
     /// The record at `offset`.
@@ -125,16 +132,27 @@ impl History {
             if header.next_offset() > high_watermark {
                 break;
             }
-            known.batches.insert(header.base_offset, BatchMark::from(&header));
+            known
+                .batches
+                .insert(header.base_offset, BatchMark::from(&header));
             known.end = header.next_offset();
             known.ends.insert(epoch, known.end);
             if tp.is_some() && !header.is_control() {
                 // The invariant `replicas_agree` reports batches that can't be read.
                 let records = decode_records(&bytes.slice(range)).unwrap_or_default();
-                if header.is_transactional() { &mut pending } else { &mut new }.extend(records);
+                if header.is_transactional() {
+                    &mut pending
+                } else {
+                    &mut new
+                }
+                .extend(records);
             }
         }
-        known.records.extend(new.iter().chain(&pending).map(|record| (record.offset, record.clone())));
+        known.records.extend(
+            new.iter()
+                .chain(&pending)
+                .map(|record| (record.offset, record.clone())),
+        );
         new
     }
 }
@@ -158,9 +176,23 @@ mod tests {
             Bytes::from(batch)
         };
         let mut history = History::default();
-        history.extend(LogId::METADATA, None, &written(0), Offset(1), LeaderEpoch(0));
-        history.extend(LogId::METADATA, None, &written(1), Offset(2), LeaderEpoch(2));
-        let log = history.log(LogId::METADATA).expect("something is committed");
+        history.extend(
+            LogId::METADATA,
+            None,
+            &written(0),
+            Offset(1),
+            LeaderEpoch(0),
+        );
+        history.extend(
+            LogId::METADATA,
+            None,
+            &written(1),
+            Offset(2),
+            LeaderEpoch(2),
+        );
+        let log = history
+            .log(LogId::METADATA)
+            .expect("something is committed");
         let ends = [0, 1, 2, 3].map(|epoch| log.end_before(LeaderEpoch(epoch)).0);
         assert_eq!(ends, [0, 1, 1, 2]);
     }

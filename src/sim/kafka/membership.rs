@@ -88,7 +88,12 @@ impl Membership {
     /// The step that is still missing; `None` when the broker has left.
     pub fn waits_for(&self) -> Option<String> {
         let done = self.state == State::Gone && self.call.is_none();
-        (!done).then(|| format!("broker {} has not left yet, and is {:?}", self.id, self.state))
+        (!done).then(|| {
+            format!(
+                "broker {} has not left yet, and is {:?}",
+                self.id, self.state
+            )
+        })
     }
 
     /// Takes the next step if it is due. `told` is the highest offset up to which any broker has replayed the metadata
@@ -129,7 +134,8 @@ impl Membership {
     }
 
     fn move_on(&mut self, world: &mut World, told: Offset, rng: &mut Rng) {
-        let Some(moves) = newest(world, self.id, told).map(|image| self.given_away(image, rng)) else {
+        let Some(moves) = newest(world, self.id, told).map(|image| self.given_away(image, rng))
+        else {
             return;
         };
         let there = world.broker(self.id).is_some();
@@ -192,16 +198,25 @@ impl Membership {
     /// Moves all partitions of the leaving broker to others, and repeats the moves that are in progress. Empty when no
     /// partition names the broker.
     fn given_away(&self, image: &MetadataImage, rng: &mut Rng) -> Moves {
-        let others: Vec<BrokerId> = image.brokers().map(|(id, _)| id).filter(|id| *id != self.id).collect();
+        let others: Vec<BrokerId> = image
+            .brokers()
+            .map(|(id, _)| id)
+            .filter(|id| *id != self.id)
+            .collect();
         let mut moves = Vec::new();
-        for (_, topic, partition, state) in
-            image.partitions().filter(|(.., state)| state.replicas.contains(&self.id))
+        for (_, topic, partition, state) in image
+            .partitions()
+            .filter(|(.., state)| state.replicas.contains(&self.id))
         {
             let stays = |id: &&BrokerId| **id != self.id && !state.removing.contains(id);
-            let mut replicas: Vec<i32> = state.replicas.iter().filter(stays).map(|id| id.0).collect();
+            let mut replicas: Vec<i32> =
+                state.replicas.iter().filter(stays).map(|id| id.0).collect();
             if !state.removing.contains(&self.id) {
-                let free: Vec<BrokerId> =
-                    others.iter().copied().filter(|id| !replicas.contains(&id.0)).collect();
+                let free: Vec<BrokerId> = others
+                    .iter()
+                    .copied()
+                    .filter(|id| !replicas.contains(&id.0))
+                    .collect();
                 let at = rng.below(free.len() as u64) as usize;
                 replicas.extend(free.get(at).map(|id| id.0));
             }
@@ -214,6 +229,8 @@ impl Membership {
 /// The newest image among the other brokers; `None` while all of them have replayed less than `told`.
 fn newest(world: &World, but: BrokerId, told: Offset) -> Option<&MetadataImage> {
     let others = world.ids().into_iter().filter(|id| *id != but);
-    let newest = others.filter_map(|id| world.broker(id)).max_by_key(|broker| broker.replayed())?;
+    let newest = others
+        .filter_map(|id| world.broker(id))
+        .max_by_key(|broker| broker.replayed())?;
     (newest.replayed() >= told).then(|| newest.image())
 }

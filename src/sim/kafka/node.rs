@@ -21,7 +21,8 @@ pub(super) struct Clock {
 impl Clock {
     /// This clock's time when the world's time is `now`.
     pub(super) fn read(&self, now: Instant) -> Instant {
-        self.stopped_at.unwrap_or_else(|| Instant(now.0.saturating_add_signed(self.ahead_ms)))
+        self.stopped_at
+            .unwrap_or_else(|| Instant(now.0.saturating_add_signed(self.ahead_ms)))
     }
 
     /// The world's time at which this clock will show `at`; `None` if the clock stands still before that.
@@ -126,7 +127,10 @@ impl Node {
         self.started_at = now;
         self.clock.set_origin(origin_ms);
         let now = self.clock.read(now);
-        self.broker = self.storage.open(now).map(|found| Broker::new(self.config.clone(), found, seed, now));
+        self.broker = self
+            .storage
+            .open(now)
+            .map(|found| Broker::new(self.config.clone(), found, seed, now));
     }
 
     /// Ends the broker's incarnation.
@@ -168,7 +172,10 @@ mod tests {
         assert_eq!(clock.shows_at(Instant(500), Instant(101)), None);
         clock.go_on(Instant(500));
         assert_eq!(clock.read(Instant(510)), Instant(110));
-        assert_eq!(clock.shows_at(Instant(510), Instant(120)), Some(Instant(520)));
+        assert_eq!(
+            clock.shows_at(Instant(510), Instant(120)),
+            Some(Instant(520))
+        );
         clock.jump(Duration::from_millis(1000));
         assert_eq!(clock.read(Instant(511)), Instant(1111));
     }

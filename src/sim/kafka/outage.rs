@@ -24,7 +24,9 @@ pub(super) fn draw(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
     (rng.below(OUTAGES_ONE_IN) == 0 && draw_contest(seed, brokers, span).is_none()).then(|| Fault {
         at_ms: rng.below(span.as_millis() as u64),
         for_ms: 50 + rng.below(200),
-        kind: FaultKind::CrashAll { seed: rng.next_u64() },
+        kind: FaultKind::CrashAll {
+            seed: rng.next_u64(),
+        },
     })
 }
 
@@ -50,14 +52,22 @@ impl Outage {
         let (mut rng, ids) = (Rng::new(!seed), world.ids());
         let spared = |id: &BrokerId| can_spare(world, *id);
         let victim = match loses_values {
-            true => pick(&mut rng, &ids.iter().copied().filter(spared).collect::<Vec<_>>()),
+            true => pick(
+                &mut rng,
+                &ids.iter().copied().filter(spared).collect::<Vec<_>>(),
+            ),
             false => pick(&mut rng, &ids).filter(spared),
         };
         match rng.below(2) {
             0 => FaultKind::CrashAll { seed }.begin(world),
             _ => ids.iter().for_each(|id| world.halt(*id)),
         }
-        Outage { rng, victim, loses_values, starts: starts(world) }
+        Outage {
+            rng,
+            victim,
+            loses_values,
+            starts: starts(world),
+        }
     }
 
     /// Ends the brokers that are still shutting down. Returns the one to damage, unless a broker has run meanwhile.
@@ -77,8 +87,17 @@ impl Outage {
         // voter that has them stays away.
         let end = |id| stored_end(world, id, LogId::METADATA);
         let spares_metadata = world.ids().into_iter().any(|other| end(other) < end(id));
-        let Some(storage) = world.storage_mut(id) else { return String::new() };
-        let (mut done, damage) = (Vec::new(), if self.loses_values { lose_value } else { damage_log });
+        let Some(storage) = world.storage_mut(id) else {
+            return String::new();
+        };
+        let (mut done, damage) = (
+            Vec::new(),
+            if self.loses_values {
+                lose_value
+            } else {
+                damage_log
+            },
+        );
         for log in storage.log_ids() {
             if rng.below(2) == 0 && !(spares_metadata && log == LogId::METADATA) {
                 done.extend(damage(storage, log, rng).map(|what| format!("{log} {what}")));
@@ -86,7 +105,11 @@ impl Outage {
         }
         for key in [QUORUM_STATE_KEY, HIGH_WATERMARK_CHECKPOINT_KEY] {
             if rng.below(4) == 0 {
-                storage.tamper(IoOp::WriteMeta { key: key.to_owned(), value: Bytes::new(), flush: true });
+                storage.tamper(IoOp::WriteMeta {
+                    key: key.to_owned(),
+                    value: Bytes::new(),
+                    flush: true,
+                });
                 done.push(format!("{key} is emptied"));
             }
         }
@@ -96,7 +119,12 @@ impl Outage {
     /// When each broker starts again: all at once, in quick succession, or more than a session apart.
     pub(super) fn restarts(&mut self, world: &World) -> Vec<(Instant, BrokerId)> {
         let spread_ms = pick(&mut self.rng, &[1, 300, 3000]).unwrap_or(1);
-        let at = |id| (world.now() + Duration::from_millis(self.rng.below(spread_ms)), id);
+        let at = |id| {
+            (
+                world.now() + Duration::from_millis(self.rng.below(spread_ms)),
+                id,
+            )
+        };
         world.ids().into_iter().map(at).collect()
     }
 }
@@ -131,7 +159,9 @@ fn damage_log(storage: &mut FaultyStorage, log: LogId, rng: &mut Rng) -> Option<
             *bytes.get_mut(at)? ^= 1 << rng.below(8);
             chunk.bytes = bytes.into();
             storage.replace_chunk(log, chunk);
-            Some(format!("has a flipped bit in byte {at} of the chunk at {base}"))
+            Some(format!(
+                "has a flipped bit in byte {at} of the chunk at {base}"
+            ))
         }
     }
 }
@@ -140,22 +170,47 @@ fn lose_value(storage: &mut FaultyStorage, log: LogId, rng: &mut Rng) -> Option<
     if rng.below(4) == 0 {
         let base = pick(rng, &MemoryStorage::recovered(storage).logs.get(&log)?.rows)?.base;
         storage.unreadable.insert(log);
-        let rows = vec![SegmentRow { base, bytes: Bytes::new() }];
-        storage.tamper(IoOp::Append { log, chunks: Vec::new(), rows, flush: true, claim: Claim::None });
+        let rows = vec![SegmentRow {
+            base,
+            bytes: Bytes::new(),
+        }];
+        storage.tamper(IoOp::Append {
+            log,
+            chunks: Vec::new(),
+            rows,
+            flush: true,
+            claim: Claim::None,
+        });
         return Some(format!("can't read the row of segment {base}"));
     }
     // The newest chunk is a case of its own: the log can't tell where it ended.
-    let chunk = if rng.below(3) == 0 { storage.last_chunk(log) } else { pick(rng, &storage.chunks(log)) };
+    let chunk = if rng.below(3) == 0 {
+        storage.last_chunk(log)
+    } else {
+        pick(rng, &storage.chunks(log))
+    };
     let base = chunk?.base;
     storage.unreadable.insert(log);
-    storage.replace_chunk(log, Chunk { base, bytes: Bytes::new() });
+    storage.replace_chunk(
+        log,
+        Chunk {
+            base,
+            bytes: Bytes::new(),
+        },
+    );
     Some(format!("can't read the chunk at {base}"))
 }
 
 fn starts(world: &World) -> u64 {
-    world.ids().into_iter().map(|id| world.incarnation(id)).sum()
+    world
+        .ids()
+        .into_iter()
+        .map(|id| world.incarnation(id))
+        .sum()
 }
 
 fn pick<T: Clone>(rng: &mut Rng, among: &[T]) -> Option<T> {
-    among.get(rng.below(among.len().max(1) as u64) as usize).cloned()
+    among
+        .get(rng.below(among.len().max(1) as u64) as usize)
+        .cloned()
 }

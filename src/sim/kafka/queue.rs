@@ -24,7 +24,13 @@ pub(super) struct Queue<T> {
 
 impl<T> Default for Queue<T> {
     fn default() -> Self {
-        Self { heap: BinaryHeap::new(), slots: Vec::new(), free: Vec::new(), next_number: 0, last_popped: 0 }
+        Self {
+            heap: BinaryHeap::new(),
+            slots: Vec::new(),
+            free: Vec::new(),
+            next_number: 0,
+            last_popped: 0,
+        }
     }
 }
 
@@ -69,20 +75,38 @@ impl<T> Queue<T> {
     }
 
     /// As `pop`, if `chosen` accepts the first event.
-    pub(super) fn pop_if(&mut self, until: Instant, chosen: impl Fn(&T) -> bool) -> Option<(Instant, T)> {
+    pub(super) fn pop_if(
+        &mut self,
+        until: Instant,
+        chosen: impl Fn(&T) -> bool,
+    ) -> Option<(Instant, T)> {
         let Reverse((_, slot)) = *self.heap.peek()?;
-        self.slots.get(slot)?.as_ref().filter(|first| chosen(first))?;
+        self.slots
+            .get(slot)?
+            .as_ref()
+            .filter(|first| chosen(first))?;
         self.pop(until)
     }
 
     /// Takes all events that `chosen` accepts, in order, whether they are due or not.
     pub(super) fn take_all(&mut self, chosen: impl Fn(&T) -> bool) -> Vec<T> {
-        let is_chosen = |slot: usize| self.slots.get(slot).and_then(Option::as_ref).is_some_and(&chosen);
-        let mut keys: Vec<(Due, usize)> =
-            self.heap.iter().map(|Reverse(key)| *key).filter(|(_, slot)| is_chosen(*slot)).collect();
+        let is_chosen = |slot: usize| {
+            self.slots
+                .get(slot)
+                .and_then(Option::as_ref)
+                .is_some_and(&chosen)
+        };
+        let mut keys: Vec<(Due, usize)> = self
+            .heap
+            .iter()
+            .map(|Reverse(key)| *key)
+            .filter(|(_, slot)| is_chosen(*slot))
+            .collect();
         keys.sort_unstable();
         // `pop` frees the slots when it reaches their keys.
-        keys.into_iter().filter_map(|(_, slot)| self.slots.get_mut(slot)?.take()).collect()
+        keys.into_iter()
+            .filter_map(|(_, slot)| self.slots.get_mut(slot)?.take())
+            .collect()
     }
 }
 

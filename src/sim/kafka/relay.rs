@@ -12,8 +12,8 @@ use tabmq_base::rng::Rng;
 use tabmq_base::time::Duration;
 use tabmq_base::types::{Compression, TopicName, TopicPartition};
 use tabmq_client::{
-    CallId, Consumer, ConsumerCall, ConsumerOptions, ConsumerReply, FetchedBatch, GroupProtocol, Producer,
-    ProducerCall, ProducerOptions, ProducerRecord, TransactionalOptions,
+    CallId, Consumer, ConsumerCall, ConsumerOptions, ConsumerReply, FetchedBatch, GroupProtocol,
+    Producer, ProducerCall, ProducerOptions, ProducerRecord, TransactionalOptions,
 };
 
 use super::clients::{Clients, Handle};
@@ -66,22 +66,54 @@ pub(super) struct Relay {
 impl Relay {
     /// Starts no process yet.
     pub(super) fn new(rng: Rng, producer: ProducerOptions, consumer: ConsumerOptions) -> Self {
-        let transactional = Some(TransactionalOptions { id: RELAY.to_owned(), timeout: TIMEOUT });
-        let producer = ProducerOptions { transactional, idempotent: true, ..producer };
-        let consumer = ConsumerOptions { group_id: Some(RELAY.to_owned()), ..consumer };
-        Self { rng, producer, consumer, processes: Vec::new(), started: 0, running: true, abandons: false }
+        let transactional = Some(TransactionalOptions {
+            id: RELAY.to_owned(),
+            timeout: TIMEOUT,
+        });
+        let producer = ProducerOptions {
+            transactional,
+            idempotent: true,
+            ..producer
+        };
+        let consumer = ConsumerOptions {
+            group_id: Some(RELAY.to_owned()),
+            ..consumer
+        };
+        Self {
+            rng,
+            producer,
+            consumer,
+            processes: Vec::new(),
+            started: 0,
+            running: true,
+            abandons: false,
+        }
     }
 
     /// Starts a process that takes over the transactional id.
     pub(super) fn start(&mut self, world: &mut World, clients: &mut Clients) {
         self.started += 1;
         let name = format!("{RELAY} {}", self.started);
-        let protocol = GroupProtocol::Consumer { member_id: name.clone(), assignor: None };
-        let consumer = clients.add(Consumer::new(ConsumerOptions { protocol, ..self.consumer.clone() }));
-        let producer = clients.add_producer(Producer::new(self.producer.clone(), self.rng.next_u64()));
+        let protocol = GroupProtocol::Consumer {
+            member_id: name.clone(),
+            assignor: None,
+        };
+        let consumer = clients.add(Consumer::new(ConsumerOptions {
+            protocol,
+            ..self.consumer.clone()
+        }));
+        let producer =
+            clients.add_producer(Producer::new(self.producer.clone(), self.rng.next_u64()));
         producer.call(world, ProducerCall::Begin);
         let step = Step::Beginning;
-        self.processes.push(Process { name, producer, consumer, step, has_joined: false, next: 0 });
+        self.processes.push(Process {
+            name,
+            producer,
+            consumer,
+            step,
+            has_joined: false,
+            next: 0,
+        });
     }
 
     /// Replaces no more processes that work.
@@ -118,7 +150,10 @@ impl Relay {
                 process.step = Step::Abandoning;
             }
         }
-        for process in self.processes.extract_if(.., |process| process.step == Step::Ended) {
+        for process in self
+            .processes
+            .extract_if(.., |process| process.step == Step::Ended)
+        {
             told.push((world.now(), format!("{}: its process ends", process.name)));
             clients.kill(world, &process.producer);
             clients.kill(world, &process.consumer);
@@ -131,27 +166,41 @@ impl Relay {
 
     /// The work that is still missing; `None` when each record has its result.
     pub(super) fn waits_for(&self, checker: &Checker) -> Option<String> {
-        missing(checker).map(|offset| format!("record {offset} of {LEDGER} has no committed result"))
+        missing(checker)
+            .map(|offset| format!("record {offset} of {LEDGER} has no committed result"))
     }
 }
 
 /// The first record without a committed result.
 fn missing(checker: &Checker) -> Option<i64> {
     let next = checker.exactly_once.next();
-    (next < checker.history.named(&TopicPartition::new(LEDGER, 0))?.end()).then_some(next.0)
+    (next
+        < checker
+            .history
+            .named(&TopicPartition::new(LEDGER, 0))?
+            .end())
+    .then_some(next.0)
 }
 
 impl Process {
     fn gather(&mut self, world: &mut World, told: &mut Told) {
         for (when, _, result) in self.producer.take_replies() {
             told.push((when, format!("{}: {result:?}", self.name)));
-            self.step = if result.is_ok() { self.proceed(world) } else { Step::Ended };
+            self.step = if result.is_ok() {
+                self.proceed(world)
+            } else {
+                Step::Ended
+            };
         }
         for (when, call, result) in self.consumer.take_replies() {
             if self.step != Step::Reading(call) {
                 continue;
             }
-            let batches = if let Ok(ConsumerReply::Batches(batches)) = result { batches } else { Vec::new() };
+            let batches = if let Ok(ConsumerReply::Batches(batches)) = result {
+                batches
+            } else {
+                Vec::new()
+            };
             self.step = match batches.first() {
                 Some(batch) => {
                     told.push((when, format!("{}: reads {:?}", self.name, batch.offsets())));
@@ -167,7 +216,8 @@ impl Process {
         match self.step {
             Step::Beginning => self.read(world),
             Step::Sending(1) => {
-                self.producer.call(world, ProducerCall::End { commit: true });
+                self.producer
+                    .call(world, ProducerCall::End { commit: true });
                 Step::Committing
             }
             Step::Sending(open) => Step::Sending(open - 1),
@@ -183,15 +233,34 @@ impl Process {
         // The group's offset is final only now that the producer has fenced its predecessors.
         if !std::mem::replace(&mut self.has_joined, true) {
             let topics = vec![TopicName::from(LEDGER)];
-            self.consumer.call(world, ConsumerCall::Subscribe { topics, from_beginning: true });
+            self.consumer.call(
+                world,
+                ConsumerCall::Subscribe {
+                    topics,
+                    from_beginning: true,
+                },
+            );
             self.consumer.call(world, ConsumerCall::Start);
         }
-        Step::Reading(self.consumer.call(world, ConsumerCall::Poll { batches_max: 1, wait: WAIT }))
+        Step::Reading(self.consumer.call(
+            world,
+            ConsumerCall::Poll {
+                batches_max: 1,
+                wait: WAIT,
+            },
+        ))
     }
 
     fn process(&mut self, world: &mut World, batch: &FetchedBatch) -> Step {
         let (first, next) = batch.offsets();
-        self.consumer.call(world, ConsumerCall::Processed { topic: batch.topic.clone(), partition: 0, next });
+        self.consumer.call(
+            world,
+            ConsumerCall::Processed {
+                topic: batch.topic.clone(),
+                partition: 0,
+                next,
+            },
+        );
         // A consumer that joins again during a transaction gets that transaction's records again.
         let new = first.max(self.next)..next;
         if new.is_empty() {
@@ -200,8 +269,14 @@ impl Process {
         self.next = next;
         self.send(world, new);
         let offsets = vec![(batch.topic.clone(), 0, next)];
-        self.producer
-            .call(world, ProducerCall::SendOffsets { group: RELAY.to_owned(), member: None, offsets });
+        self.producer.call(
+            world,
+            ProducerCall::SendOffsets {
+                group: RELAY.to_owned(),
+                member: None,
+                offsets,
+            },
+        );
         Step::Sending(2)
     }
 
@@ -212,7 +287,12 @@ impl Process {
             ..ProducerRecord::default()
         });
         let topics = vec![(TopicName::from(RESULTS), results.collect())];
-        let send = ProducerCall::Send { topics, acks: -1, compression: Compression::None, timeout: None };
+        let send = ProducerCall::Send {
+            topics,
+            acks: -1,
+            compression: Compression::None,
+            timeout: None,
+        };
         self.producer.call(world, send);
     }
 }

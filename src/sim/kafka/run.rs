@@ -47,7 +47,10 @@ impl Plan {
     /// Draws everything from the seed.
     pub fn draw(seed: u64) -> Plan {
         let mut rng = Rng::new(seed);
-        let brokers = [3, 3, 3, 4, 5].get(rng.below(5) as usize).copied().unwrap_or(3);
+        let brokers = [3, 3, 3, 4, 5]
+            .get(rng.below(5) as usize)
+            .copied()
+            .unwrap_or(3);
         let latencies = Latencies {
             network_max: Duration::from_millis(1 + rng.below(8)),
             storage_max: Duration::from_millis(1 + rng.below(12)),
@@ -59,13 +62,26 @@ impl Plan {
         faults.extend(fault::draw_loss(seed, brokers, span));
         faults.extend(outage::draw(seed, brokers, span));
         faults.sort_by_key(|fault| fault.at_ms);
-        Plan { seed, brokers, latencies, span, faults }
+        Plan {
+            seed,
+            brokers,
+            latencies,
+            span,
+            faults,
+        }
     }
 
     /// The same plan with only these of its faults, by number.
     pub fn with_faults(&self, kept: &[usize]) -> Plan {
-        let faults = self.faults.iter().enumerate().filter(|(at, _)| kept.contains(at));
-        Plan { faults: faults.map(|(_, fault)| fault.clone()).collect(), ..self.clone() }
+        let faults = self
+            .faults
+            .iter()
+            .enumerate()
+            .filter(|(at, _)| kept.contains(at));
+        Plan {
+            faults: faults.map(|(_, fault)| fault.clone()).collect(),
+            ..self.clone()
+        }
     }
 
     /// The cluster of this plan, just started.
@@ -100,7 +116,10 @@ impl FullPlan {
     /// Draws everything from the seed.
     pub fn draw(seed: u64) -> FullPlan {
         let cluster = Plan::draw(seed);
-        FullPlan { computer: ComputerFault::draw(seed, cluster.brokers, cluster.span), cluster }
+        FullPlan {
+            computer: ComputerFault::draw(seed, cluster.brokers, cluster.span),
+            cluster,
+        }
     }
 
     /// The numbers of all faults.
@@ -110,8 +129,13 @@ impl FullPlan {
 
     /// The same plan with only these of its faults, by number.
     pub fn with_faults(&self, kept: &[usize]) -> FullPlan {
-        let own = (self.cluster.faults.len()..).zip(&self.computer).filter(|(at, _)| kept.contains(at));
-        FullPlan { cluster: self.cluster.with_faults(kept), computer: own.map(|(_, fault)| *fault).collect() }
+        let own = (self.cluster.faults.len()..)
+            .zip(&self.computer)
+            .filter(|(at, _)| kept.contains(at));
+        FullPlan {
+            cluster: self.cluster.with_faults(kept),
+            computer: own.map(|(_, fault)| *fault).collect(),
+        }
     }
 
     /// As [`run_and_trace`], and counts the faults of the computer.
@@ -121,8 +145,11 @@ impl FullPlan {
 }
 
 fn config(id: i32) -> BrokerConfig {
-    let mut config =
-        BrokerConfig::new(Profile::Lab, BrokerId(id), (1..=VOTERS as i32).map(BrokerId).collect());
+    let mut config = BrokerConfig::new(
+        Profile::Lab,
+        BrokerId(id),
+        (1..=VOTERS as i32).map(BrokerId).collect(),
+    );
     config.cluster_id = "sim".to_owned();
     for (name, value) in CONFIGS {
         if let Err(error) = config.set(name, value) {
@@ -191,10 +218,17 @@ fn run_with(plan: &Plan, computer: &[ComputerFault], always: bool) -> (Outcome, 
             let text = panic.downcast_ref::<String>().map(String::as_str);
             let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
             let what = text.unwrap_or("a panic without a message").to_owned();
-            Some(Violation { invariant: "assertions", what })
+            Some(Violation {
+                invariant: "assertions",
+                what,
+            })
         }
     };
-    let trace = if always || violation.is_some() { run.trace() } else { Vec::new() };
+    let trace = if always || violation.is_some() {
+        run.trace()
+    } else {
+        Vec::new()
+    };
     let mut reached = run.schedule.reached();
     reached.extend((run.dates.expiries > 0).then_some(("records expire", run.dates.expiries)));
     let outcome = Outcome {
@@ -236,35 +270,50 @@ impl<'a> Run<'a> {
     fn go(&mut self) -> Result<(), Violation> {
         self.until(BOOT_MAX, "a new cluster starts", |run| {
             let ids = run.world.ids();
-            let idle = ids.iter().find(|id| !run.world.broker(**id).is_some_and(Broker::is_running));
+            let idle = ids
+                .iter()
+                .find(|id| !run.world.broker(**id).is_some_and(Broker::is_running));
             idle.map(|id| format!("broker {id} does not run"))
         })?;
-        self.workload.create_topics(&mut self.world, self.date_moves);
+        self.workload
+            .create_topics(&mut self.world, self.date_moves);
         self.until(BOOT_MAX, "the first topics exist", |run| {
-            let asked =
-                (!run.workload.admin_is_idle()).then(|| "the admin client waits for results".to_owned());
+            let asked = (!run.workload.admin_is_idle())
+                .then(|| "the admin client waits for results".to_owned());
             asked.or_else(|| metadata_caught_up(&run.world))
         })?;
         self.faults_happen()?;
         self.workload.probe(&mut self.world);
-        self.until(RECOVERY_MAX, "the cluster recovers after the faults", |run| {
-            run.workload.waits_for(&run.checker).or_else(|| all_caught_up(&run.world, &run.checker.history))
-        })?;
+        self.until(
+            RECOVERY_MAX,
+            "the cluster recovers after the faults",
+            |run| {
+                run.workload
+                    .waits_for(&run.checker)
+                    .or_else(|| all_caught_up(&run.world, &run.checker.history))
+            },
+        )?;
         self.workload.at_the_end(&self.checker)
     }
 
     fn faults_happen(&mut self) -> Result<(), Violation> {
         let begin = self.world.now();
         let joining = config(self.plan.brokers as i32 + 1);
-        self.workload.start(&mut self.world, self.plan.span, joining);
+        self.workload
+            .start(&mut self.world, self.plan.span, joining);
         self.schedule.start(begin);
         let end = begin + self.plan.span;
         while self.world.now() < end || self.schedule.next_at().is_some() {
             let over = (self.world.now() < end).then_some(end);
             let due = self.schedule.next_at();
-            let next = [over, due, self.workload.next_at()].into_iter().fold(None, earliest);
+            let next = [over, due, self.workload.next_at()]
+                .into_iter()
+                .fold(None, earliest);
             self.run_to(next.unwrap_or(end))?;
-            while self.schedule.advance(&mut self.world, &mut self.checker, &mut self.workload) {
+            while self
+                .schedule
+                .advance(&mut self.world, &mut self.checker, &mut self.workload)
+            {
                 self.check()?;
             }
             self.workload.act(&mut self.world, &self.checker);
@@ -284,7 +333,10 @@ impl<'a> Run<'a> {
         while let Some(still) = missing(self) {
             if self.world.now() >= end {
                 let what = format!("not within {limit:?}: {what}: {still}");
-                return Err(Violation { invariant: "progress", what });
+                return Err(Violation {
+                    invariant: "progress",
+                    what,
+                });
             }
             let next = (self.world.now() + Duration::from_millis(50)).min(end);
             self.run_to(next)?;
@@ -300,7 +352,10 @@ impl<'a> Run<'a> {
             self.turns += 1;
             if self.turns > TURNS_MAX {
                 let what = format!("more than {TURNS_MAX} turns by {:?}", self.world.now());
-                return Err(Violation { invariant: "progress", what });
+                return Err(Violation {
+                    invariant: "progress",
+                    what,
+                });
             }
         }
         Ok(())
@@ -310,7 +365,11 @@ impl<'a> Run<'a> {
         while let Some(id) = self.world.next_touched() {
             self.checker.look_at(&self.world, id)?;
         }
-        let stable = if self.schedule.has_disturbed { 0 } else { self.plan.brokers };
+        let stable = if self.schedule.has_disturbed {
+            0
+        } else {
+            self.plan.brokers
+        };
         self.dates.look(&self.world, &self.checker, stable)?;
         self.workload.gather(&mut self.world, &self.checker)
     }

@@ -54,7 +54,11 @@ struct Due {
 
 impl Due {
     fn tell(self, fault: &dyn Display) -> String {
-        format!("fault {} {}: {fault}", self.fault, if self.begins { "begins" } else { "ends" })
+        format!(
+            "fault {} {}: {fault}",
+            self.fault,
+            if self.begins { "begins" } else { "ends" }
+        )
     }
 }
 
@@ -79,7 +83,10 @@ pub struct Schedule {
 
 impl WithComputer for Schedule {
     fn with_computer(self, faults: &[ComputerFault]) -> Self {
-        Self { computer: faults.to_vec(), ..self }
+        Self {
+            computer: faults.to_vec(),
+            ..self
+        }
     }
 
     fn reached(&self) -> Reached {
@@ -106,12 +113,29 @@ impl Schedule {
     /// Counts the times of the faults from `begin`.
     pub fn start(&mut self, begin: Instant) {
         let times = self.faults.iter().map(|fault| (fault.at_ms, fault.for_ms));
-        let all = times.chain(self.computer.iter().map(|fault| (fault.at_ms, fault.for_ms))).enumerate();
+        let all = times
+            .chain(
+                self.computer
+                    .iter()
+                    .map(|fault| (fault.at_ms, fault.for_ms)),
+            )
+            .enumerate();
         self.due = all
             .flat_map(|(number, (at_ms, for_ms))| {
                 let at = begin + Duration::from_millis(at_ms);
                 let end = at + Duration::from_millis(for_ms);
-                [Due { at, begins: true, fault: number }, Due { at: end, begins: false, fault: number }]
+                [
+                    Due {
+                        at,
+                        begins: true,
+                        fault: number,
+                    },
+                    Due {
+                        at: end,
+                        begins: false,
+                        fault: number,
+                    },
+                ]
             })
             .collect();
         self.due.sort_by(|a, b| b.cmp(a));
@@ -119,21 +143,41 @@ impl Schedule {
 
     /// When the next fault begins or ends; `None` when all are over.
     pub fn next_at(&self) -> Option<Instant> {
-        earliest(self.due.last().map(|due| due.at), self.restarts.first().map(|(at, _)| *at))
+        earliest(
+            self.due.last().map(|due| due.at),
+            self.restarts.first().map(|(at, _)| *at),
+        )
     }
 
     /// Begins or ends one fault. Returns false if none is due.
-    pub fn advance(&mut self, world: &mut World, checker: &mut Checker, clients: &mut impl Affected) -> bool {
-        if let Some((_, id)) = self.restarts.first().copied().filter(|(at, _)| *at <= world.now()) {
+    pub fn advance(
+        &mut self,
+        world: &mut World,
+        checker: &mut Checker,
+        clients: &mut impl Affected,
+    ) -> bool {
+        if let Some((_, id)) = self
+            .restarts
+            .first()
+            .copied()
+            .filter(|(at, _)| *at <= world.now())
+        {
             self.restarts.pop_first();
             world.start(id);
             return true;
         }
         let due = self.due.pop_if(|due| due.at <= world.now());
-        due.map(|due| self.change(due, world, checker, clients)).is_some()
+        due.map(|due| self.change(due, world, checker, clients))
+            .is_some()
     }
 
-    fn change(&mut self, due: Due, world: &mut World, checker: &mut Checker, clients: &mut impl Affected) {
+    fn change(
+        &mut self,
+        due: Due,
+        world: &mut World,
+        checker: &mut Checker,
+        clients: &mut impl Affected,
+    ) {
         let Some(fault) = self.faults.get(due.fault) else {
             return self.change_computer(due, world, checker, clients.is_idle());
         };
@@ -146,20 +190,26 @@ impl Schedule {
                 }
             }
             FaultKind::CrashAll { seed } if due.begins => {
-                let can_spare =
-                    |world: &World, id| self.may_lose_storage(id, world, checker, clients.is_idle());
+                let can_spare = |world: &World, id| {
+                    self.may_lose_storage(id, world, checker, clients.is_idle())
+                };
                 let outage = Outage::begin(world, *seed, false, can_spare);
                 self.outages.insert(due.fault, outage);
             }
             FaultKind::CrashAll { .. } => self.end_outage(due.fault, world, checker),
             FaultKind::PowerLoss { broker, seed } | FaultKind::LoseStorage { broker, seed }
-                if due.begins && !self.can_spare(&fault.kind, world, checker, clients.is_idle()) =>
+                if due.begins
+                    && !self.can_spare(&fault.kind, world, checker, clients.is_idle()) =>
             {
                 self.told.push((
                     world.now(),
                     "the cluster needs the broker's records: it crashes instead".to_owned(),
                 ));
-                FaultKind::Crash { broker: *broker, seed: *seed }.begin(world);
+                FaultKind::Crash {
+                    broker: *broker,
+                    seed: *seed,
+                }
+                .begin(world);
             }
             FaultKind::PowerLoss { broker, .. } if due.begins => {
                 checker.loses_power(world, *broker);
@@ -171,7 +221,10 @@ impl Schedule {
                 fault.kind.begin(world);
             }
             FaultKind::Pause { broker } if !due.begins => {
-                if world.paused_for(*broker).is_some_and(|paused| paused >= LONG_PAUSE) {
+                if world
+                    .paused_for(*broker)
+                    .is_some_and(|paused| paused >= LONG_PAUSE)
+                {
                     checker.stale_leaders.comes_back(world, *broker);
                 }
                 fault.kind.end(world);
@@ -181,11 +234,26 @@ impl Schedule {
         }
     }
 
-    fn change_computer(&mut self, due: Due, world: &mut World, checker: &mut Checker, is_idle: bool) {
-        let Some(&fault) = self.computer.get(due.fault - self.faults.len()) else { return };
-        let is_risky =
-            || !world.ids().into_iter().any(|id| self.may_lose_storage(id, world, checker, is_idle));
-        if matches!(fault.kind, Kind::Unreadable { .. }) && due.begins && self.waits < WAITS_MAX && is_risky()
+    fn change_computer(
+        &mut self,
+        due: Due,
+        world: &mut World,
+        checker: &mut Checker,
+        is_idle: bool,
+    ) {
+        let Some(&fault) = self.computer.get(due.fault - self.faults.len()) else {
+            return;
+        };
+        let is_risky = || {
+            !world
+                .ids()
+                .into_iter()
+                .any(|id| self.may_lose_storage(id, world, checker, is_idle))
+        };
+        if matches!(fault.kind, Kind::Unreadable { .. })
+            && due.begins
+            && self.waits < WAITS_MAX
+            && is_risky()
         {
             return self.postpone(due);
         }
@@ -195,7 +263,8 @@ impl Schedule {
         match (fault.kind, due.begins) {
             (Kind::Sleep { ms } | Kind::Jump { by_ms: ms }, true) => world.jump_date(ms),
             (Kind::Unreadable { seed }, true) => {
-                let can_spare = |world: &World, id| self.may_lose_storage(id, world, checker, is_idle);
+                let can_spare =
+                    |world: &World, id| self.may_lose_storage(id, world, checker, is_idle);
                 let outage = Outage::begin(world, seed, true, can_spare);
                 self.outages.insert(due.fault, outage);
             }
@@ -204,7 +273,9 @@ impl Schedule {
                 world.stall_storage(broker, Duration::from_millis(fault.for_ms))
             }
             (Kind::Hang { broker, .. }, true) => world.stall_storage(broker, FOR_EVER),
-            (Kind::Hang { broker, seed }, false) => world.abandon_storage_calls(broker, Rng::new(seed)),
+            (Kind::Hang { broker, seed }, false) => {
+                world.abandon_storage_calls(broker, Rng::new(seed))
+            }
             (Kind::Sleep { .. } | Kind::Jump { .. } | Kind::Stall { .. }, false) => {}
         }
     }
@@ -212,19 +283,27 @@ impl Schedule {
     fn postpone(&mut self, begin: Due) {
         self.waits += 1;
         self.due.push(begin);
-        self.due.iter_mut().filter(|due| due.fault == begin.fault).for_each(|due| due.at = due.at + WAIT);
+        self.due
+            .iter_mut()
+            .filter(|due| due.fault == begin.fault)
+            .for_each(|due| due.at = due.at + WAIT);
         self.due.sort_by(|a, b| b.cmp(a));
     }
 
     fn end_outage(&mut self, fault: usize, world: &mut World, checker: &mut Checker) {
-        let Some(mut outage) = self.outages.remove(&fault) else { return };
+        let Some(mut outage) = self.outages.remove(&fault) else {
+            return;
+        };
         if let Some(id) = outage.settle(world) {
             checker.loses_storage(world, id);
             let what = outage.damage(world, id);
             if outage.loses_values && !what.is_empty() {
                 *self.reached.entry("values are unreadable").or_default() += 1;
             }
-            self.told.push((world.now(), format!("the storage of broker {id} is damaged: {what}")));
+            self.told.push((
+                world.now(),
+                format!("the storage of broker {id} is damaged: {what}"),
+            ));
         }
         self.restarts.extend(outage.restarts(world));
     }
@@ -233,7 +312,9 @@ impl Schedule {
     fn can_spare(&self, kind: &FaultKind, world: &World, checker: &Checker, is_idle: bool) -> bool {
         match kind {
             FaultKind::PowerLoss { broker, .. } => self.may_lose_records(*broker, world, checker),
-            FaultKind::LoseStorage { broker, .. } => self.may_lose_storage(*broker, world, checker, is_idle),
+            FaultKind::LoseStorage { broker, .. } => {
+                self.may_lose_storage(*broker, world, checker, is_idle)
+            }
             _ => true,
         }
     }
@@ -245,13 +326,25 @@ impl Schedule {
             losses.is_empty() || (!losses.in_sight(world) && metadata_caught_up(world).is_none());
         // Damage to older records stays until they are read.
         let mut storages = ids.iter().filter_map(|id| world.storage(*id));
-        let has_damage =
-            storages.any(|storage| storage.log_ids().into_iter().any(|log| storage.was_damaged(log)));
-        let newest = ids.iter().filter_map(|id| world.broker(*id)).max_by_key(|broker| broker.replayed());
-        let spared =
-            newest.filter(|broker| broker.replayed() >= checker.metadata_told()).is_some_and(|broker| {
+        let has_damage = storages.any(|storage| {
+            storage
+                .log_ids()
+                .into_iter()
+                .any(|log| storage.was_damaged(log))
+        });
+        let newest = ids
+            .iter()
+            .filter_map(|id| world.broker(*id))
+            .max_by_key(|broker| broker.replayed());
+        let spared = newest
+            .filter(|broker| broker.replayed() >= checker.metadata_told())
+            .is_some_and(|broker| {
                 broker.image().partitions().all(|(.., state)| {
-                    let mut complete = state.isr.iter().chain(&state.elr).chain(&state.last_known_elr);
+                    let mut complete = state
+                        .isr
+                        .iter()
+                        .chain(&state.elr)
+                        .chain(&state.last_known_elr);
                     !state.replicas.contains(&id) || complete.any(|other| *other != id)
                 })
             });
@@ -260,14 +353,29 @@ impl Schedule {
 
     /// As `may_lose_records`, and the quorum can tell the new storage from the lost one: all brokers know its directory
     /// id, and the voters are not being changed.
-    fn may_lose_storage(&self, id: BrokerId, world: &World, checker: &Checker, is_idle: bool) -> bool {
+    fn may_lose_storage(
+        &self,
+        id: BrokerId,
+        world: &World,
+        checker: &Checker,
+        is_idle: bool,
+    ) -> bool {
         let others_elect = |broker: &Broker| {
-            let (voter, voters) = (broker.quorum().voter_directory(id), broker.quorum().voters().len());
-            broker.is_running() && voter.is_none_or(|directory| !directory.is_nil() && voters >= VOTERS)
+            let (voter, voters) = (
+                broker.quorum().voter_directory(id),
+                broker.quorum().voters().len(),
+            );
+            broker.is_running()
+                && voter.is_none_or(|directory| !directory.is_nil() && voters >= VOTERS)
         };
-        let has_contest =
-            self.faults.iter().any(|fault| matches!(fault.kind, FaultKind::ContestVoters { .. }));
-        world.ids().into_iter().all(|id| world.broker(id).is_some_and(others_elect))
+        let has_contest = self
+            .faults
+            .iter()
+            .any(|fault| matches!(fault.kind, FaultKind::ContestVoters { .. }));
+        world
+            .ids()
+            .into_iter()
+            .all(|id| world.broker(id).is_some_and(others_elect))
             && is_idle
             && !has_contest
             && self.may_lose_records(id, world, checker)

@@ -24,14 +24,20 @@ pub struct Failure {
 pub fn run_seed(seed: u64) -> (Outcome, Option<Failure>) {
     let plan = Plan::draw(seed);
     let outcome = run(&plan);
-    let failure = outcome.violation.is_some().then(|| shrink(&plan, outcome.clone()));
+    let failure = outcome
+        .violation
+        .is_some()
+        .then(|| shrink(&plan, outcome.clone()));
     (outcome, failure)
 }
 
 /// Removes one fault after another, as long as a violation of the same invariant remains.
 pub fn shrink(plan: &Plan, outcome: Outcome) -> Failure {
     shrink_full(
-        &FullPlan { cluster: plan.clone(), computer: Vec::new() },
+        &FullPlan {
+            cluster: plan.clone(),
+            computer: Vec::new(),
+        },
         (0..plan.faults.len()).collect(),
         outcome,
     )
@@ -39,7 +45,12 @@ pub fn shrink(plan: &Plan, outcome: Outcome) -> Failure {
 
 /// As [`shrink`], for a run with the faults in `kept`.
 pub fn shrink_full(plan: &FullPlan, mut kept: Vec<usize>, outcome: Outcome) -> Failure {
-    let invariant = |outcome: &Outcome| outcome.violation.as_ref().map(|violation| violation.invariant);
+    let invariant = |outcome: &Outcome| {
+        outcome
+            .violation
+            .as_ref()
+            .map(|violation| violation.invariant)
+    };
     let mut best = outcome;
     let mut at = kept.len();
     while at > 0 {
@@ -55,32 +66,56 @@ pub fn shrink_full(plan: &FullPlan, mut kept: Vec<usize>, outcome: Outcome) -> F
         }
     }
     let plan = plan.cluster.with_faults(&kept);
-    Failure { seed: plan.seed, plan, kept, outcome: best, trace_lines: TRACE_LINES }
+    Failure {
+        seed: plan.seed,
+        plan,
+        kept,
+        outcome: best,
+        trace_lines: TRACE_LINES,
+    }
 }
 
 impl std::fmt::Display for Failure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let trace = &self.outcome.trace;
-        for line in trace.iter().skip(trace.len().saturating_sub(self.trace_lines)) {
+        for line in trace
+            .iter()
+            .skip(trace.len().saturating_sub(self.trace_lines))
+        {
             writeln!(f, "{line}")?;
         }
         let plan = &self.plan;
-        writeln!(f, "\nseed {}: {} brokers, faults within {:?}:", self.seed, plan.brokers, plan.span)?;
+        writeln!(
+            f,
+            "\nseed {}: {} brokers, faults within {:?}:",
+            self.seed, plan.brokers, plan.span
+        )?;
         for (number, fault) in self.kept.iter().zip(&plan.faults) {
             writeln!(f, "  {number}: {fault}")?;
         }
         let drawn = FullPlan::draw(self.seed);
         let computer = (drawn.cluster.faults.len()..).zip(&drawn.computer);
-        for (number, fault) in
-            computer.filter(|(at, _)| self.kept.iter().skip(plan.faults.len()).any(|kept| kept == at))
-        {
+        for (number, fault) in computer.filter(|(at, _)| {
+            self.kept
+                .iter()
+                .skip(plan.faults.len())
+                .any(|kept| kept == at)
+        }) {
             writeln!(f, "  {number}: {fault}")?;
         }
         if let Some(violation) = &self.outcome.violation {
             writeln!(f, "violated: {violation}")?;
         }
         let kept: Vec<String> = self.kept.iter().map(ToString::to_string).collect();
-        let kept = if kept.is_empty() { "none".to_owned() } else { kept.join(",") };
-        write!(f, "replay: cargo run --profile sim --bin sim -- --seed {} --faults {kept}", self.seed)
+        let kept = if kept.is_empty() {
+            "none".to_owned()
+        } else {
+            kept.join(",")
+        };
+        write!(
+            f,
+            "replay: cargo run --profile sim --bin sim -- --seed {} --faults {kept}",
+            self.seed
+        )
     }
 }

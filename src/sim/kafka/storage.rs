@@ -83,12 +83,19 @@ struct Quota {
 impl FaultyStorage {
     /// Executes one operation, wholly or not at all. Operations of a log must come in the order they were submitted.
     pub fn execute(&mut self, op: IoOp) -> IoResult {
-        if let IoOp::Read { log, from, bytes_max } = op {
+        if let IoOp::Read {
+            log,
+            from,
+            bytes_max,
+        } = op
+        {
             let chunks = match &self.journaled {
                 Some(journaled) => journaled.read(&self.stored, log, from, bytes_max),
                 None => self.read(log, from, bytes_max),
             };
-            if HostBug::LostValueFailsReads.is_on() && chunks.iter().any(|chunk| chunk.bytes.is_empty()) {
+            if HostBug::LostValueFailsReads.is_on()
+                && chunks.iter().any(|chunk| chunk.bytes.is_empty())
+            {
                 return IoResult::Failed(IoError::Other("a value is not readable".to_owned()));
             }
             return IoResult::Read(chunks);
@@ -96,7 +103,9 @@ impl FaultyStorage {
         self.writes += 1;
         let refused = self.deletions_refused && matches!(op, IoOp::DeleteLog { .. });
         let refused = refused.then(|| IoError::Other("deletions are refused".to_owned()));
-        let fault = refused.or_else(|| self.faults.pop_front()).or_else(|| self.failing.clone());
+        let fault = refused
+            .or_else(|| self.faults.pop_front())
+            .or_else(|| self.failing.clone());
         let error = match (fault, &op) {
             (Some(fault), _) => fault,
             (None, IoOp::Append { log, .. }) if self.poisoned.contains(log) => IoError::Poisoned,
@@ -143,7 +152,10 @@ impl FaultyStorage {
 
     /// Makes `lose_power` possible from now on.
     pub fn model_power_loss(&mut self) {
-        self.disk = Some(Box::new(Disk { flushed: self.stored.clone(), unflushed: VecDeque::new() }));
+        self.disk = Some(Box::new(Disk {
+            flushed: self.stored.clone(),
+            unflushed: VecDeque::new(),
+        }));
     }
 
     /// Loses the machine's power. Of the operations that had not reached the disk, only the first ones remain; `rng`
@@ -164,7 +176,16 @@ impl FaultyStorage {
     /// Applies a part of a write, as after a crash: some of its chunks, the last of them cut short, and possibly its
     /// rows. Operations of other kinds leave nothing.
     pub fn tear(&mut self, op: IoOp, rng: &mut Rng) {
-        let IoOp::Append { log, mut chunks, rows, flush, claim } = op else { return };
+        let IoOp::Append {
+            log,
+            mut chunks,
+            rows,
+            flush,
+            claim,
+        } = op
+        else {
+            return;
+        };
         chunks.truncate(rng.below(chunks.len() as u64 + 1) as usize);
         if let Some(last) = chunks.last_mut() {
             let kept = 1 + rng.below(last.bytes.len().max(2) as u64 - 1) as usize;
@@ -174,7 +195,13 @@ impl FaultyStorage {
         // The parts are written in order: the row of a segment exists only if the segments below it do.
         let end = chunks.last().map(|chunk| chunk.base);
         rows.retain(|row| end.is_some_and(|end| row.base <= end));
-        self.commit(IoOp::Append { log, chunks, rows, flush, claim });
+        self.commit(IoOp::Append {
+            log,
+            chunks,
+            rows,
+            flush,
+            claim,
+        });
     }
 
     /// The contents that a broker gets when it opens this storage. A new broker may append to logs whose last write
@@ -194,7 +221,12 @@ impl FaultyStorage {
         }
         let (storage, mut lost) = (RefCell::new(std::mem::take(self)), Vec::new());
         let opened = at_once(open_logs_with(&storage, date, &mut |log, chunks| {
-            lost.extend(chunks.iter().filter(|chunk| chunk.bytes.is_empty()).map(|chunk| (log, chunk.base)));
+            lost.extend(
+                chunks
+                    .iter()
+                    .filter(|chunk| chunk.bytes.is_empty())
+                    .map(|chunk| (log, chunk.base)),
+            );
         }));
         *self = storage.into_inner();
         let mut opened = opened.ok()?;
@@ -253,7 +285,9 @@ impl FaultyStorage {
             let fits = |set_aside| size + set_aside <= quota.bytes;
             if fits(quota.reserve_bytes + quota.headroom_bytes) {
                 (quota.released, quota.space) = (0, Space::Open);
-            } else if quota.space == Space::AllSpent && fits(quota.reserve_bytes / PARTS + HEADROOM_BYTES) {
+            } else if quota.space == Space::AllSpent
+                && fits(quota.reserve_bytes / PARTS + HEADROOM_BYTES)
+            {
                 (quota.released, quota.space) = (1, Space::HalfSpent);
             }
         }
@@ -268,7 +302,9 @@ impl FaultyStorage {
     /// True if the quota, including the part of the reserve that the operation may use, has room for it.
     fn has_room(&mut self, op: &IoOp) -> bool {
         self.look_for_room();
-        let Some(mut quota) = self.quota.take() else { return true };
+        let Some(mut quota) = self.quota.take() else {
+            return true;
+        };
         let size = self.size_bytes();
         quota.full_after = quota.full_after.map(|left| left.saturating_sub(1));
         if quota.full_after == Some(0) {
@@ -303,7 +339,9 @@ impl FaultyStorage {
 
     /// The stored epoch, vote and directory id of the quorum.
     pub fn quorum_state(&self) -> QuorumState {
-        self.meta(QUORUM_STATE_KEY).and_then(|bytes| QuorumState::decode(bytes)).unwrap_or_default()
+        self.meta(QUORUM_STATE_KEY)
+            .and_then(|bytes| QuorumState::decode(bytes))
+            .unwrap_or_default()
     }
 
     /// Changes the contents from outside, while no broker runs.
@@ -316,7 +354,8 @@ impl FaultyStorage {
     /// Stores a damaged chunk in place of the one with its base.
     pub(super) fn replace_chunk(&mut self, log: LogId, chunk: Chunk) {
         let original = self.stored.read(log, chunk.base, 0).into_iter().next();
-        self.replaced.extend(original.map(|original| (log, chunk.clone(), original)));
+        self.replaced
+            .extend(original.map(|original| (log, chunk.clone(), original)));
         self.tamper(IoOp::Append {
             log,
             chunks: vec![chunk],
@@ -330,7 +369,10 @@ impl FaultyStorage {
     pub(super) fn read_as_written(&self, log: LogId, from: Offset) -> Vec<Chunk> {
         let mut chunks = self.stored.read(log, from, usize::MAX / 2);
         for (_, damaged, original) in self.replaced.iter().filter(|(of, ..)| *of == log) {
-            chunks.iter_mut().filter(|chunk| *chunk == damaged).for_each(|chunk| chunk.clone_from(original));
+            chunks
+                .iter_mut()
+                .filter(|chunk| *chunk == damaged)
+                .for_each(|chunk| chunk.clone_from(original));
         }
         chunks
     }
@@ -341,13 +383,31 @@ impl FaultyStorage {
     }
 
     /// Replaces the bytes of a stored chunk, like a torn or rotten write. False if there is no chunk at `base`.
-    pub fn corrupt_chunk(&mut self, log: LogId, base: Offset, change: impl FnOnce(&mut Vec<u8>)) -> bool {
-        let found = self.stored.read(log, base, 0).into_iter().find(|chunk| chunk.base == base);
+    pub fn corrupt_chunk(
+        &mut self,
+        log: LogId,
+        base: Offset,
+        change: impl FnOnce(&mut Vec<u8>),
+    ) -> bool {
+        let found = self
+            .stored
+            .read(log, base, 0)
+            .into_iter()
+            .find(|chunk| chunk.base == base);
         let Some(chunk) = found else { return false };
         let mut changed = chunk.bytes.to_vec();
         change(&mut changed);
-        let chunks = vec![Chunk { base, bytes: changed.into() }];
-        self.stored.execute(IoOp::Append { log, chunks, rows: Vec::new(), flush: false, claim: Claim::None });
+        let chunks = vec![Chunk {
+            base,
+            bytes: changed.into(),
+        }];
+        self.stored.execute(IoOp::Append {
+            log,
+            chunks,
+            rows: Vec::new(),
+            flush: false,
+            claim: Claim::None,
+        });
         self.reset_journal();
         true
     }
@@ -402,7 +462,10 @@ mod tests {
 
     #[test]
     fn memory_keeps_the_storage_contract() {
-        assert_eq!(at_once(conformance::check(&mut Memory(RefCell::default()))), Ok(()));
+        assert_eq!(
+            at_once(conformance::check(&mut Memory(RefCell::default()))),
+            Ok(())
+        );
     }
 
     #[test]
@@ -429,12 +492,18 @@ mod tests {
         }
 
         fn fail_next_write(&mut self) {
-            self.0.get_mut().fail_next_write(IoError::Other("a fault".to_owned()));
+            self.0
+                .get_mut()
+                .fail_next_write(IoError::Other("a fault".to_owned()));
         }
 
         async fn reopen(&mut self) {
             let storage = self.0.get_mut();
-            storage.execute(IoOp::WriteMeta { key: "flush".into(), value: Bytes::new(), flush: true });
+            storage.execute(IoOp::WriteMeta {
+                key: "flush".into(),
+                value: Bytes::new(),
+                flush: true,
+            });
             storage.execute(IoOp::WriteMeta {
                 key: "lost, or not".into(),
                 value: Bytes::new(),
@@ -450,7 +519,11 @@ mod tests {
             let mut storage = FaultyStorage::default();
             storage.model_power_loss();
             let mut subject = Powerless(RefCell::new(storage), Rng::new(seed));
-            assert_eq!(at_once(conformance::check(&mut subject)), Ok(()), "seed {seed}");
+            assert_eq!(
+                at_once(conformance::check(&mut subject)),
+                Ok(()),
+                "seed {seed}"
+            );
         }
     }
 }

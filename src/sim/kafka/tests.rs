@@ -23,7 +23,11 @@ struct Backlog {
 
 fn client() -> ClientOptions {
     let bootstrap = vec![("broker-1".to_owned(), 9092)];
-    ClientOptions { client_id: "client".to_owned(), bootstrap, request_timeout: WAIT }
+    ClientOptions {
+        client_id: "client".to_owned(),
+        bootstrap,
+        request_timeout: WAIT,
+    }
 }
 
 fn topics() -> Vec<TopicName> {
@@ -35,7 +39,9 @@ impl Backlog {
     fn new(partitions: i32) -> Self {
         let mut config = BrokerConfig::new(Profile::Lab, BROKER, vec![BROKER]);
         config.cluster_id = "sim".to_owned();
-        config.set("num.partitions", &partitions.to_string()).unwrap();
+        config
+            .set("num.partitions", &partitions.to_string())
+            .unwrap();
         for name in [
             "min.insync.replicas",
             "default.replication.factor",
@@ -45,16 +51,33 @@ impl Backlog {
         ] {
             config.set(name, "1").unwrap();
         }
-        let mut world = World::new(1, Instant(1_800_000_000_000), vec![config], Latencies::default());
+        let mut world = World::new(
+            1,
+            Instant(1_800_000_000_000),
+            vec![config],
+            Latencies::default(),
+        );
         world.run_until(WAIT, "the broker runs", |world| {
             world.broker(BROKER).is_some_and(|one| one.is_running())
         });
-        let mut backlog = Self { world, clients: Clients::default() };
+        let mut backlog = Self {
+            world,
+            clients: Clients::default(),
+        };
 
         let admin = backlog.clients.add(Admin::new(client(), WAIT));
-        let earliest = [("share.auto.offset.reset".to_owned(), Some("earliest".to_owned()))];
+        let earliest = [(
+            "share.auto.offset.reset".to_owned(),
+            Some("earliest".to_owned()),
+        )];
         let resources = vec![(32, "group".to_owned(), earliest.into_iter().collect())];
-        backlog.answer(&admin, AdminCall::AlterConfigs { resources, validate_only: false });
+        backlog.answer(
+            &admin,
+            AdminCall::AlterConfigs {
+                resources,
+                validate_only: false,
+            },
+        );
 
         let options = ProducerOptions {
             client: client(),
@@ -69,21 +92,29 @@ impl Backlog {
         };
         let producer = backlog.clients.add(Producer::new(options, 1));
         let value = Some(Bytes::from_static(b"task"));
-        let record =
-            |at| ProducerRecord { partition: Some(at), value: value.clone(), ..ProducerRecord::default() };
+        let record = |at| ProducerRecord {
+            partition: Some(at),
+            value: value.clone(),
+            ..ProducerRecord::default()
+        };
         let topics = vec![(topics().remove(0), (0..partitions).map(record).collect())];
         backlog.answer(
             &producer,
-            ProducerCall::Send { topics, acks: -1, compression: Compression::None, timeout: None },
+            ProducerCall::Send {
+                topics,
+                acks: -1,
+                compression: Compression::None,
+                timeout: None,
+            },
         );
         backlog
     }
 
     fn answer<C: Client>(&mut self, client: &Handle<C>, call: C::Call) -> C::Reply {
         let id = client.call(&mut self.world, call);
-        assert!(
-            self.clients.run_until(&mut self.world, 2 * WAIT, |_| !client.look().unanswered().contains(&id))
-        );
+        assert!(self.clients.run_until(&mut self.world, 2 * WAIT, |_| {
+            !client.look().unanswered().contains(&id)
+        }));
         client.take_replies().pop().unwrap().2.unwrap()
     }
 }
@@ -98,7 +129,10 @@ fn assert_linear(read: fn(&mut Backlog, usize) -> Vec<i32>) {
         assert_eq!(got, (0..partitions).collect::<Vec<_>>());
         SEARCHES.get() - before
     });
-    assert!(many < 6 * few, "{few} searches, and {many} for four times as many partitions");
+    assert!(
+        many < 6 * few,
+        "{few} searches, and {many} for four times as many partitions"
+    );
 }
 
 #[test]
@@ -118,11 +152,25 @@ fn a_share_consumer_works_off_many_partitions_in_linear_time() {
         backlog.answer(&member, ShareCall::Start);
         let mut got = Vec::new();
         while got.len() < count {
-            let reply = backlog.answer(&member, ShareCall::Poll { records_max: 1, wait: WAIT });
-            let ShareReply::Batches(batches) = reply else { panic!("{reply:?}") };
+            let reply = backlog.answer(
+                &member,
+                ShareCall::Poll {
+                    records_max: 1,
+                    wait: WAIT,
+                },
+            );
+            let ShareReply::Batches(batches) = reply else {
+                panic!("{reply:?}")
+            };
             got.push(batches[0].batch.partition);
             let delivery = batches[0].first_delivery;
-            backlog.answer(&member, ShareCall::Finish { delivery, outcome: Outcome::Accept });
+            backlog.answer(
+                &member,
+                ShareCall::Finish {
+                    delivery,
+                    outcome: Outcome::Accept,
+                },
+            );
         }
         backlog.answer(&member, ShareCall::Close);
         let is_lost = |(_, event): &(_, _)| matches!(event, ConsumerEvent::NotAcknowledged { .. });
@@ -142,15 +190,36 @@ fn a_consumer_works_off_many_partitions_in_linear_time() {
             fetch_bytes: 1 << 20,
             ..committed_reader(client())
         }));
-        backlog.answer(&member, ConsumerCall::Subscribe { topics: topics(), from_beginning: true });
+        backlog.answer(
+            &member,
+            ConsumerCall::Subscribe {
+                topics: topics(),
+                from_beginning: true,
+            },
+        );
         backlog.answer(&member, ConsumerCall::Start);
         let mut got = Vec::new();
         while got.len() < count {
-            let reply = backlog.answer(&member, ConsumerCall::Poll { batches_max: 1, wait: WAIT });
-            let ConsumerReply::Batches(batches) = reply else { panic!("{reply:?}") };
+            let reply = backlog.answer(
+                &member,
+                ConsumerCall::Poll {
+                    batches_max: 1,
+                    wait: WAIT,
+                },
+            );
+            let ConsumerReply::Batches(batches) = reply else {
+                panic!("{reply:?}")
+            };
             let (topic, partition) = (batches[0].topic.clone(), batches[0].partition);
             got.push(partition);
-            backlog.answer(&member, ConsumerCall::Processed { topic, partition, next: 1 });
+            backlog.answer(
+                &member,
+                ConsumerCall::Processed {
+                    topic,
+                    partition,
+                    next: 1,
+                },
+            );
         }
         backlog.answer(&member, ConsumerCall::Close);
         assert_eq!(member.look().machine().uncommitted(), []);

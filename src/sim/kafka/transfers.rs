@@ -8,8 +8,8 @@ use tabmq_base::rng::Rng;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{Compression, TopicName};
 use tabmq_client::{
-    CallId, ClientError, FailureKind, Producer, ProducerCall, ProducerOptions, ProducerRecord, ProducerReply,
-    TransactionalOptions,
+    CallId, ClientError, FailureKind, Producer, ProducerCall, ProducerOptions, ProducerRecord,
+    ProducerReply, TransactionalOptions,
 };
 use tabmq_protocol::ErrorCode;
 
@@ -68,10 +68,26 @@ pub(super) struct Transfers {
 impl Transfers {
     /// Starts no process yet. `options` are those of all producers in the run.
     pub(super) fn new(rng: Rng, options: ProducerOptions) -> Self {
-        let transactional = Some(TransactionalOptions { id: "mover".to_owned(), timeout: TIMEOUT });
-        let options = ProducerOptions { transactional, idempotent: true, ..options };
+        let transactional = Some(TransactionalOptions {
+            id: "mover".to_owned(),
+            timeout: TIMEOUT,
+        });
+        let options = ProducerOptions {
+            transactional,
+            idempotent: true,
+            ..options
+        };
         let (processes, outcomes) = (Vec::new(), BTreeMap::new());
-        Self { rng, options, processes, started: 0, sent: 0, outcomes, refused: None, running: false }
+        Self {
+            rng,
+            options,
+            processes,
+            started: 0,
+            sent: 0,
+            outcomes,
+            refused: None,
+            running: false,
+        }
     }
 
     /// Starts a process that takes over the transactional id.
@@ -79,7 +95,12 @@ impl Transfers {
         self.started += 1;
         let name = format!("mover {}", self.started);
         let handle = clients.add_producer(Producer::new(self.options.clone(), self.rng.next_u64()));
-        self.processes.push(Process { name, handle, step: Step::Idle, next_at: now });
+        self.processes.push(Process {
+            name,
+            handle,
+            step: Step::Idle,
+            next_at: now,
+        });
     }
 
     pub(super) fn start(&mut self, clients: &mut Clients, now: Instant) {
@@ -93,8 +114,13 @@ impl Transfers {
     }
 
     pub(super) fn next_at(&self) -> Option<Instant> {
-        let idle = self.processes.iter().filter(|process| matches!(process.step, Step::Idle));
-        idle.map(|process| process.next_at).min().filter(|_| self.running)
+        let idle = self
+            .processes
+            .iter()
+            .filter(|process| matches!(process.step, Step::Idle));
+        idle.map(|process| process.next_at)
+            .min()
+            .filter(|_| self.running)
     }
 
     /// Begins the transactions that are due, and sometimes replaces a process.
@@ -130,17 +156,27 @@ impl Transfers {
                 // A partition refuses records of a producer that was replaced, or that took too long, because its epoch is old. Only
                 // the coordinator may say that there is no such transaction.
                 let invalid = FailureKind::Protocol(ErrorCode::InvalidTxnState);
-                let wrong = error.filter(|error| error.kind == invalid && error.partition.is_some());
+                let wrong =
+                    error.filter(|error| error.kind == invalid && error.partition.is_some());
                 if let Some(error) = wrong {
-                    self.refused
-                        .get_or_insert(format!("{} was refused at {when:?}: {error:?}", process.name));
+                    self.refused.get_or_insert(format!(
+                        "{} was refused at {when:?}: {error:?}",
+                        process.name
+                    ));
                 }
                 let fenced = error.is_some_and(is_fatal);
                 if fenced {
                     gone.push(at);
                     break;
                 }
-                process.answered(world, &mut self.rng, &mut self.sent, &mut self.outcomes, call, result);
+                process.answered(
+                    world,
+                    &mut self.rng,
+                    &mut self.sent,
+                    &mut self.outcomes,
+                    call,
+                    result,
+                );
             }
         }
         let newest = self.processes.len().saturating_sub(1);
@@ -157,16 +193,24 @@ impl Transfers {
 
     /// The work that is still missing; `None` when every transaction has ended.
     pub(super) fn waits_for(&self, checker: &Checker) -> Option<String> {
-        let busy = self.processes.iter().find(|process| !matches!(process.step, Step::Idle));
+        let busy = self
+            .processes
+            .iter()
+            .find(|process| !matches!(process.step, Step::Idle));
         let busy = busy.map(|process| format!("{} has not ended its transaction", process.name));
         busy.or_else(|| checker.transactions.is_open())
     }
 
     pub(super) fn at_the_end(&self, checker: &Checker) -> Checked {
         if let Some(what) = self.refused.clone() {
-            return Err(Violation { invariant: "transactions_whole", what });
+            return Err(Violation {
+                invariant: "transactions_whole",
+                what,
+            });
         }
-        checker.transactions.at_the_end(&self.outcomes, PARTITIONS as usize)
+        checker
+            .transactions
+            .at_the_end(&self.outcomes, PARTITIONS as usize)
     }
 }
 
@@ -188,10 +232,17 @@ impl Step {
     fn abandoned(self) -> Option<(RecordName, Ended)> {
         match self {
             Step::Idle | Step::Beginning(_) => None,
-            Step::Sending { record, .. } | Step::Ending { commit: false, record, .. } => {
-                Some((record, Ended::Aborted))
-            }
-            Step::Ending { commit: true, record, .. } => Some((record, Ended::Unknown)),
+            Step::Sending { record, .. }
+            | Step::Ending {
+                commit: false,
+                record,
+                ..
+            } => Some((record, Ended::Aborted)),
+            Step::Ending {
+                commit: true,
+                record,
+                ..
+            } => Some((record, Ended::Unknown)),
         }
     }
 }
@@ -211,28 +262,55 @@ impl Process {
                 Ok(_) => self.send(world, sent),
                 Err(_) => Step::Beginning(self.handle.call(world, ProducerCall::Begin)),
             },
-            Step::Sending { mut open, whole, record } => {
+            Step::Sending {
+                mut open,
+                whole,
+                record,
+            } => {
                 open.retain(|asked| *asked != call);
                 let whole = whole && result.is_ok();
                 match open.is_empty() {
-                    false => Step::Sending { open, whole, record },
+                    false => Step::Sending {
+                        open,
+                        whole,
+                        record,
+                    },
                     true => {
                         let commit = whole && rng.below(4) > 0;
                         let call = self.handle.call(world, ProducerCall::End { commit });
-                        Step::Ending { call, commit, record }
+                        Step::Ending {
+                            call,
+                            commit,
+                            record,
+                        }
                     }
                 }
             }
-            Step::Ending { call: asked, commit, record } if asked == call => match result {
+            Step::Ending {
+                call: asked,
+                commit,
+                record,
+            } if asked == call => match result {
                 Ok(_) => {
-                    outcomes.insert(record, if commit { Ended::Committed } else { Ended::Aborted });
+                    outcomes.insert(
+                        record,
+                        if commit {
+                            Ended::Committed
+                        } else {
+                            Ended::Aborted
+                        },
+                    );
                     self.next_at = world.now() + Duration::from_millis(rng.below(PAUSE_MAX_MS));
                     Step::Idle
                 }
                 // Tries again with the same decision: the coordinator may already have taken it.
                 Err(_) => {
                     let call = self.handle.call(world, ProducerCall::End { commit });
-                    Step::Ending { call, commit, record }
+                    Step::Ending {
+                        call,
+                        commit,
+                        record,
+                    }
                 }
             },
             step => step,
@@ -242,7 +320,11 @@ impl Process {
     /// Sends the same record to each partition, and an offset.
     fn send(&mut self, world: &mut World, sent: &mut u64) -> Step {
         *sent += 1;
-        let record = RecordName { idempotent: false, producer: self.name.clone(), number: *sent };
+        let record = RecordName {
+            idempotent: false,
+            producer: self.name.clone(),
+            number: *sent,
+        };
         let records = (0..PARTITIONS).map(|partition| ProducerRecord {
             value: Some(record.value(10)),
             partition: Some(partition),
@@ -255,8 +337,19 @@ impl Process {
             timeout: None,
         };
         let offsets = vec![(TopicName::from(PAIRS), 0, *sent as i64)];
-        let offsets = ProducerCall::SendOffsets { group: GROUP.to_owned(), member: None, offsets };
-        let open = vec![self.handle.call(world, send), self.handle.call(world, offsets)];
-        Step::Sending { open, whole: true, record }
+        let offsets = ProducerCall::SendOffsets {
+            group: GROUP.to_owned(),
+            member: None,
+            offsets,
+        };
+        let open = vec![
+            self.handle.call(world, send),
+            self.handle.call(world, offsets),
+        ];
+        Step::Sending {
+            open,
+            whole: true,
+            record,
+        }
     }
 }

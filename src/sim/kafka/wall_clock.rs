@@ -31,7 +31,12 @@ impl WallClock {
 
     /// The sum of the jumps that have set the clock back.
     pub fn set_back(&self) -> Duration {
-        Duration::from_millis(self.jumps.iter().map(|(_, by_ms)| by_ms.min(&0).unsigned_abs()).sum())
+        Duration::from_millis(
+            self.jumps
+                .iter()
+                .map(|(_, by_ms)| by_ms.min(&0).unsigned_abs())
+                .sum(),
+        )
     }
 
     pub(crate) fn jump(&mut self, now: Instant, by_ms: i64) {
@@ -42,8 +47,14 @@ impl WallClock {
         !self.jumps.is_empty()
     }
 
-    pub(crate) fn jumps_since(&self, since: Instant) -> impl DoubleEndedIterator<Item = (Instant, i64)> {
-        self.jumps.iter().copied().filter(move |(at, _)| *at >= since)
+    pub(crate) fn jumps_since(
+        &self,
+        since: Instant,
+    ) -> impl DoubleEndedIterator<Item = (Instant, i64)> {
+        self.jumps
+            .iter()
+            .copied()
+            .filter(move |(at, _)| *at >= since)
     }
 
     /// How far the date is ahead of the world's time.

@@ -35,7 +35,10 @@ pub struct Wired<C> {
 
 /// As `Wired::new`, for a client that needs dates.
 pub fn wire_with_date<C: Client + Skewed>(machine: C) -> Wired<C> {
-    Wired { set_skew: Some(C::set_skew), ..Wired::new(machine) }
+    Wired {
+        set_skew: Some(C::set_skew),
+        ..Wired::new(machine)
+    }
 }
 
 impl<C: Client> Wired<C> {
@@ -62,9 +65,14 @@ impl<C: Client> Wired<C> {
         input: ClientInput<C::Call>,
         mut hear: impl FnMut(Said<C::Reply, C::Event>),
     ) -> Option<Instant> {
-        let origin_ms = *self.origin_ms.get_or_insert_with(|| world.wall_clock().ahead_ms());
+        let origin_ms = *self
+            .origin_ms
+            .get_or_insert_with(|| world.wall_clock().ahead_ms());
         if let Some(set_skew) = self.set_skew {
-            set_skew(&mut self.machine, world.wall_clock().skew(world.now(), origin_ms));
+            set_skew(
+                &mut self.machine,
+                world.wall_clock().skew(world.now(), origin_ms),
+            );
         }
         self.machine.handle(shifted(world.now(), origin_ms), input);
         loop {

@@ -45,7 +45,11 @@ enum Rejects {
 impl Rejects {
     /// How often a record may be delivered. With dead letters, the last delivery may fail.
     fn deliveries_max(self) -> i64 {
-        if self == Rejects::WithDeadLetters { 3 } else { 10 }
+        if self == Rejects::WithDeadLetters {
+            3
+        } else {
+            10
+        }
     }
 }
 
@@ -115,7 +119,9 @@ impl Workers {
         if self.rejects == Rejects::WithDeadLetters {
             configs.push(("errors.deadletterqueue.topic.name", DEAD));
         }
-        let configs = configs.into_iter().map(|(name, value)| (name.to_owned(), Some(value.to_owned())));
+        let configs = configs
+            .into_iter()
+            .map(|(name, value)| (name.to_owned(), Some(value.to_owned())));
         let configs = configs.collect();
         AdminCall::AlterConfigs {
             resources: vec![(OF_GROUP, GROUP.to_owned(), configs)],
@@ -141,7 +147,10 @@ impl Workers {
         let name = format!("worker {}", self.started);
         let renews = self.rng.below(2) == 0;
         let options = ShareOptions {
-            client: ClientOptions { client_id: name.clone(), ..self.client.clone() },
+            client: ClientOptions {
+                client_id: name.clone(),
+                ..self.client.clone()
+            },
             group_id: GROUP.to_owned(),
             member_id: self.rng.uuid().to_string(),
             records_max: 1 + self.rng.below(20) as i32,
@@ -153,8 +162,14 @@ impl Workers {
         let handle = clients.add(ShareConsumer::new(options));
         handle.call(world, ShareCall::Subscribe(vec![TopicName::from(LEDGER)]));
         handle.call(world, ShareCall::Start);
-        let mut member =
-            Member { name, handle, poll: None, renews, stalled: Vec::new(), accepting: BTreeMap::new() };
+        let mut member = Member {
+            name,
+            handle,
+            poll: None,
+            renews,
+            stalled: Vec::new(),
+            accepting: BTreeMap::new(),
+        };
         member.poll(world);
         member
     }
@@ -169,17 +184,25 @@ impl Workers {
     ) -> Checked {
         self.check_brokers(world, checker)?;
         for at in 0..self.members.len() {
-            let Some(member) = self.members.get_mut(at) else { continue };
+            let Some(member) = self.members.get_mut(at) else {
+                continue;
+            };
             for (_, event) in member.handle.take_events() {
-                if let ConsumerEvent::PartitionFailed(error) | ConsumerEvent::Crashed(error) = event {
+                if let ConsumerEvent::PartitionFailed(error) | ConsumerEvent::Crashed(error) = event
+                {
                     let what = format!("{} gave up: {error:?}", member.name);
-                    return Err(Violation { invariant: "progress", what });
+                    return Err(Violation {
+                        invariant: "progress",
+                        what,
+                    });
                 }
             }
             let (poll, name) = (member.poll, member.name.clone());
             let mut polled = false;
             let now = world.now();
-            while let Some((_, delivery, offset)) = member.stalled.pop_if(|(until, ..)| *until <= now) {
+            while let Some((_, delivery, offset)) =
+                member.stalled.pop_if(|(until, ..)| *until <= now)
+            {
                 self.accepted.insert(offset.0);
                 member.accept(world, delivery, offset);
             }
@@ -194,7 +217,9 @@ impl Workers {
                     continue;
                 }
                 polled = true;
-                let Ok(ShareReply::Batches(batches)) = result else { continue };
+                let Ok(ShareReply::Batches(batches)) = result else {
+                    continue;
+                };
                 for batch in &batches {
                     let offsets = batch.batch.offsets();
                     told.push((when, format!("{name}: gets {offsets:?} of {LEDGER}")));
@@ -220,8 +245,12 @@ impl Workers {
             self.dead.look(letters, self.rejects.deliveries_max())?;
         }
         for (.., event) in world.events().iter().skip(self.events_checked) {
-            if let ClusterEvent::SharedRecords { leader_epoch, held, .. } = event {
-                self.holders.look(*leader_epoch, held, self.rejects.deliveries_max())?;
+            if let ClusterEvent::SharedRecords {
+                leader_epoch, held, ..
+            } = event
+            {
+                self.holders
+                    .look(*leader_epoch, held, self.rejects.deliveries_max())?;
                 self.finals.held(*leader_epoch, held)?;
             }
         }
@@ -232,36 +261,53 @@ impl Workers {
     /// The work that is still missing; `None` when the group has accepted every record.
     pub(super) fn waits_for(&self, checker: &Checker) -> Option<String> {
         let named = |tp: &tabmq_base::types::TopicPartition| tp.topic.as_str() == LEDGER;
-        let log = checker.history.partitions().find(|log| log.tp.as_ref().is_some_and(named))?;
+        let log = checker
+            .history
+            .partitions()
+            .find(|log| log.tp.as_ref().is_some_and(named))?;
         let is_done = |offset: &i64| match self.rejects {
             Rejects::WithDeadLetters => self.dead.has(*offset),
             _ => self.dead.is_rejected(*offset),
         };
         let start = checker.share_state.start;
         if start < log.end().0 {
-            return Some(format!("the share group has not finished record {start} of {LEDGER}"));
+            return Some(format!(
+                "the share group has not finished record {start} of {LEDGER}"
+            ));
         }
         let mut offsets = 0..log.end().0;
         let missing = offsets.find(|offset| !self.accepted.contains(offset) && !is_done(offset))?;
         let end = log.end();
-        let rejected = if self.dead.is_rejected(missing) { ", and its dead letter is missing" } else { "" };
-        Some(format!("no member has accepted record {missing} of {end} in {LEDGER}{rejected}"))
+        let rejected = if self.dead.is_rejected(missing) {
+            ", and its dead letter is missing"
+        } else {
+            ""
+        };
+        Some(format!(
+            "no member has accepted record {missing} of {end} in {LEDGER}{rejected}"
+        ))
     }
 
     fn finish(&mut self, world: &mut World, member: usize, batch: &ShareBatch) {
         for (delivery, record) in (batch.first_delivery..).zip(&batch.batch.records) {
             let stalls = self.running && batch.delivery_count == 1 && self.rng.below(50) == 0;
             let outcome = (!stalls).then(|| self.outcome(batch.delivery_count, record.offset));
-            let Some(member) = self.members.get_mut(member) else { return };
+            let Some(member) = self.members.get_mut(member) else {
+                return;
+            };
             match outcome {
-                None if member.renews => {
-                    member.stalled.insert(0, (world.now() + STALL, delivery, record.offset))
-                }
+                None if member.renews => member
+                    .stalled
+                    .insert(0, (world.now() + STALL, delivery, record.offset)),
                 None => {}
                 Some(Outcome::Accept) if self.rng.below(2) == 0 => {
                     member.accept(world, delivery, record.offset)
                 }
-                Some(outcome) => drop(member.handle.call(world, ShareCall::Finish { delivery, outcome })),
+                Some(outcome) => drop(
+                    member
+                        .handle
+                        .call(world, ShareCall::Finish { delivery, outcome }),
+                ),
             }
         }
     }
@@ -285,12 +331,21 @@ impl Workers {
 impl Member {
     /// Accepts a record, and asks for the broker's confirmation.
     fn accept(&mut self, world: &mut World, delivery: u64, offset: Offset) {
-        let call = self.handle.call(world, ShareCall::Acknowledge { delivery, outcome: Outcome::Accept });
+        let call = self.handle.call(
+            world,
+            ShareCall::Acknowledge {
+                delivery,
+                outcome: Outcome::Accept,
+            },
+        );
         self.accepting.insert(call, offset);
     }
 
     fn poll(&mut self, world: &mut World) {
-        let call = ShareCall::Poll { records_max: 10, wait: Duration::from_millis(500) };
+        let call = ShareCall::Poll {
+            records_max: 10,
+            wait: Duration::from_millis(500),
+        };
         self.poll = Some(self.handle.call(world, call));
     }
 }

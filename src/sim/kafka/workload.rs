@@ -13,16 +13,17 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, Compression, Offset, TopicName, TopicPartition, Uuid};
 use tabmq_broker::Broker;
 use tabmq_client::{
-    Admin, AdminCall, Assignor, CallId, ClientError, ClientOptions, Consumer, ConsumerCall, ConsumerEvent,
-    ConsumerOptions, ConsumerReply, DeliveryControl, FailureKind, FetchedBatch, GroupProtocol, NewTopic,
-    Partitioner, Producer, ProducerCall, ProducerOptions, ProducerRecord, ProducerReply, SendResult,
+    Admin, AdminCall, Assignor, CallId, ClientError, ClientOptions, Consumer, ConsumerCall,
+    ConsumerEvent, ConsumerOptions, ConsumerReply, DeliveryControl, FailureKind, FetchedBatch,
+    GroupProtocol, NewTopic, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerRecord,
+    ProducerReply, SendResult,
 };
 
 use super::audit::{Audit, committed_reader};
 use super::clients::{Clients, Handle};
 use super::invariants::{
-    AckedRecordsKept, Checked, Checker, ConsumersSeeCommitted, DatesHold, EXPIRING, OneOwner, PartitionOrder,
-    RESULTS, Violation,
+    AckedRecordsKept, Checked, Checker, ConsumersSeeCommitted, DatesHold, EXPIRING, OneOwner,
+    PartitionOrder, RESULTS, Violation,
 };
 use super::membership::Membership;
 use super::records::{RecordName, Told};
@@ -37,7 +38,12 @@ type Configs = &'static [(&'static str, &'static str)];
 /// Topics that exist from the beginning, with their numbers of partitions and replicas.
 const TOPICS: [(&str, i32, i16, Configs); 4] = [
     ("orders", 2, 3, &[]),
-    (LEDGER, 1, 3, &[("segment.bytes", "1024"), ("flush.messages", "1")]),
+    (
+        LEDGER,
+        1,
+        3,
+        &[("segment.bytes", "1024"), ("flush.messages", "1")],
+    ),
     // A record that the only replica acknowledged with acks=1 is committed, too.
     (SOLO, 1, 1, &[("flush.messages", "1")]),
     (PAIRS, PARTITIONS, 3, &[]),
@@ -146,14 +152,19 @@ impl Workload {
     pub fn new(seed: u64, now: Instant, brokers: usize) -> Self {
         let mut rng = Rng::new(seed);
         let mut clients = Clients::default();
-        let admin = Admin::new(client_options("admin", brokers), Duration::from_millis(6000));
+        let admin = Admin::new(
+            client_options("admin", brokers),
+            Duration::from_millis(6000),
+        );
         let admin = clients.add(admin);
         let producers = PRODUCERS
             .iter()
             .map(|kind| ProducerLoad {
                 name: kind.name,
-                handle: clients
-                    .add_producer(Producer::new(producer_options(kind, &mut rng, brokers), rng.next_u64())),
+                handle: clients.add_producer(Producer::new(
+                    producer_options(kind, &mut rng, brokers),
+                    rng.next_u64(),
+                )),
                 acks: kind.acks,
                 idempotent: kind.idempotent,
                 topic: kind.topic,
@@ -175,8 +186,8 @@ impl Workload {
         let mut protocols = Rng::new(seed ^ 0x848);
         let mut shares = Rng::new(seed ^ 0x932);
         let bad = Rng::new(seed ^ 0x1191);
-        let workers =
-            (shares.below(4) == 0).then(|| Workers::new(shares, bad, client_options("worker", brokers)));
+        let workers = (shares.below(4) == 0)
+            .then(|| Workers::new(shares, bad, client_options("worker", brokers)));
         let mut workload = Self {
             clients,
             rng,
@@ -221,12 +232,22 @@ impl Workload {
             client: client_options(&name, brokers),
             group_id: Some(group.to_owned()),
             protocol: match self.protocols.below(4) < self.incremental {
-                true => GroupProtocol::Consumer { member_id: name.clone(), assignor: None },
+                true => GroupProtocol::Consumer {
+                    member_id: name.clone(),
+                    assignor: None,
+                },
                 false => GroupProtocol::Classic,
             },
             // The same for all members of a group. With different assignors, the coordinator may refuse a member, as in
             // Kafka.
-            assignors: vec![if commits { Assignor::RoundRobin } else { Assignor::Range }.into()],
+            assignors: vec![
+                if commits {
+                    Assignor::RoundRobin
+                } else {
+                    Assignor::Range
+                }
+                .into(),
+            ],
             session_timeout: Duration::from_millis(1500),
             max_poll_interval: Duration::from_millis(3000),
             max_poll_records: None,
@@ -262,19 +283,31 @@ impl Workload {
     /// Requests the creation of the topics. With `date_moves`, one without consumers has a short retention.
     pub fn create_topics(&mut self, world: &mut World, date_moves: bool) {
         let retention = |name| EXPIRING.iter().filter(move |_| date_moves && name == SOLO);
-        let results = self.relay.as_ref().map(|_| (RESULTS, 1, 3, Configs::default()));
-        let topics = TOPICS.iter().chain(&results).map(|(name, partitions, replicas, configs)| NewTopic {
-            topic: (*name).to_owned(),
-            partitions: Some(*partitions),
-            replication_factor: Some(*replicas),
-            configs: configs
-                .iter()
-                .chain(retention(*name))
-                .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
-                .collect(),
-            ..NewTopic::default()
-        });
-        self.admin.call(world, AdminCall::CreateTopics { topics: topics.collect(), validate_only: false });
+        let results = self
+            .relay
+            .as_ref()
+            .map(|_| (RESULTS, 1, 3, Configs::default()));
+        let topics = TOPICS
+            .iter()
+            .chain(&results)
+            .map(|(name, partitions, replicas, configs)| NewTopic {
+                topic: (*name).to_owned(),
+                partitions: Some(*partitions),
+                replication_factor: Some(*replicas),
+                configs: configs
+                    .iter()
+                    .chain(retention(*name))
+                    .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+                    .collect(),
+                ..NewTopic::default()
+            });
+        self.admin.call(
+            world,
+            AdminCall::CreateTopics {
+                topics: topics.collect(),
+                validate_only: false,
+            },
+        );
         self.admin_calls += 1;
         if let Some(workers) = &self.workers {
             self.admin.call(world, workers.configs());
@@ -298,7 +331,8 @@ impl Workload {
         let span = span.as_millis() as u64;
         let joins = self.rng.below(3) == 0;
         let mut at = |from: u64, to: u64| {
-            world.now() + Duration::from_millis(from * span / 10 + self.rng.below((to - from) * span / 10))
+            world.now()
+                + Duration::from_millis(from * span / 10 + self.rng.below((to - from) * span / 10))
         };
         let spare = NewTopic {
             topic: SPARE.to_owned(),
@@ -309,7 +343,10 @@ impl Workload {
         };
         let (joins_at, leaves_at) = (at(0, 5), at(5, 10));
         let voters_change = [(); VOTER_CHANGES].map(|()| (at(0, 10), Plan::ChangeVoters));
-        let create = AdminCall::CreateTopics { topics: vec![spare], validate_only: false };
+        let create = AdminCall::CreateTopics {
+            topics: vec![spare],
+            validate_only: false,
+        };
         self.plans = vec![
             (at(0, 4), Plan::Call(create)),
             (
@@ -319,12 +356,23 @@ impl Workload {
                     validate_only: false,
                 }),
             ),
-            (at(5, 10), Plan::Call(AdminCall::DeleteTopics(vec![SPARE.to_owned()]))),
+            (
+                at(5, 10),
+                Plan::Call(AdminCall::DeleteTopics(vec![SPARE.to_owned()])),
+            ),
         ];
         self.plans.extend(voters_change);
         if joins {
-            let admin = Admin::new(client_options("membership", self.brokers), Duration::from_millis(6000));
-            self.membership = Some(Membership::new(joining, self.clients.add(admin), joins_at, leaves_at));
+            let admin = Admin::new(
+                client_options("membership", self.brokers),
+                Duration::from_millis(6000),
+            );
+            self.membership = Some(Membership::new(
+                joining,
+                self.clients.add(admin),
+                joins_at,
+                leaves_at,
+            ));
         }
         for _ in 0..self.rng.below(5) {
             let when = world.now() + Duration::from_millis(self.rng.below(span));
@@ -352,8 +400,14 @@ impl Workload {
         let first = self.rng.below(replicas.len() as u64) as usize;
         replicas.rotate_left(first);
         match self.rng.below(8) {
-            0 => AdminCall::ElectLeaders { unclean: false, partitions: None },
-            1 => AdminCall::AlterPartitionReassignments(vec![(topic.to_owned(), vec![(partition, None)])]),
+            0 => AdminCall::ElectLeaders {
+                unclean: false,
+                partitions: None,
+            },
+            1 => AdminCall::AlterPartitionReassignments(vec![(
+                topic.to_owned(),
+                vec![(partition, None)],
+            )]),
             _ => {
                 let moved = vec![(partition, Some(replicas))];
                 AdminCall::AlterPartitionReassignments(vec![(topic.to_owned(), moved)])
@@ -362,9 +416,21 @@ impl Workload {
     }
 
     fn start_reader(&mut self, world: &mut World, index: usize) {
-        let Some(reader) = self.readers.get_mut(index) else { return };
-        let topics = reader.topics.iter().map(|topic| TopicName::from(*topic)).collect();
-        reader.handle.call(world, ConsumerCall::Subscribe { topics, from_beginning: true });
+        let Some(reader) = self.readers.get_mut(index) else {
+            return;
+        };
+        let topics = reader
+            .topics
+            .iter()
+            .map(|topic| TopicName::from(*topic))
+            .collect();
+        reader.handle.call(
+            world,
+            ConsumerCall::Subscribe {
+                topics,
+                from_beginning: true,
+            },
+        );
         reader.handle.call(world, ConsumerCall::Start);
         reader.poll(world);
     }
@@ -373,7 +439,9 @@ impl Workload {
     /// it.
     fn replace_consumer(&mut self, world: &mut World, index: usize, silent: bool, brokers: usize) {
         let reader = self.reader(index, brokers);
-        let Some(old) = self.readers.get_mut(index) else { return };
+        let Some(old) = self.readers.get_mut(index) else {
+            return;
+        };
         let old = std::mem::replace(old, reader);
         match silent {
             true => self.clients.silence(&old.handle),
@@ -384,10 +452,18 @@ impl Workload {
 
     /// The time of the next send or action.
     pub fn next_at(&self) -> Option<Instant> {
-        let sends = self.producers.iter().map(|load| load.next_at).min().filter(|_| self.sending);
+        let sends = self
+            .producers
+            .iter()
+            .map(|load| load.next_at)
+            .min()
+            .filter(|_| self.sending);
         let joins = self.membership.as_ref().and_then(Membership::next_at);
         let joins = earliest(joins, self.transfers.next_at());
-        earliest(joins, earliest(sends, self.plans.first().map(|(at, _)| *at)))
+        earliest(
+            joins,
+            earliest(sends, self.plans.first().map(|(at, _)| *at)),
+        )
     }
 
     /// Sends the records, and performs the actions, that are due.
@@ -408,7 +484,11 @@ impl Workload {
         }
         self.transfers.act(world, &mut self.clients);
         let now = world.now();
-        for load in self.producers.iter_mut().filter(|load| self.sending && load.next_at <= now) {
+        for load in self
+            .producers
+            .iter_mut()
+            .filter(|load| self.sending && load.next_at <= now)
+        {
             load.next_at = now + Duration::from_millis(1 + self.rng.below(load.pause_max_ms));
             if load.calls.len() < UNANSWERED_MAX {
                 load.send(world, &mut self.rng);
@@ -438,18 +518,31 @@ impl Workload {
         }
         for load in &mut self.producers {
             for (_, call, result) in load.handle.take_replies() {
-                let Some((sent_at, oldest, names)) = load.calls.remove(&call) else { continue };
-                result.as_ref().err().map_or(Ok(()), |error| DatesHold::failed(world, oldest, error))?;
+                let Some((sent_at, oldest, names)) = load.calls.remove(&call) else {
+                    continue;
+                };
+                result
+                    .as_ref()
+                    .err()
+                    .map_or(Ok(()), |error| DatesHold::failed(world, oldest, error))?;
                 DatesHold::sent(world, checker, sent_at, &names)?;
                 match result {
                     Ok(ProducerReply::Sent(sent)) => {
                         self.probes = self.probes.saturating_sub(usize::from(!self.sending));
-                        told(load, &names, &sent, &mut self.acked, &mut self.order, checker)?;
+                        told(
+                            load,
+                            &names,
+                            &sent,
+                            &mut self.acked,
+                            &mut self.order,
+                            checker,
+                        )?;
                     }
                     Ok(_) => {}
                     Err(error) => {
                         // If a call had several records, an earlier batch may have sent some of them.
-                        if outcome(&error) == Outcome::Failed && load.acks == -1 && names.len() == 1 {
+                        if outcome(&error) == Outcome::Failed && load.acks == -1 && names.len() == 1
+                        {
                             self.acked.failed(&names);
                         }
                         if !self.sending {
@@ -460,7 +553,8 @@ impl Workload {
                 }
             }
         }
-        self.transfers.gather(world, &mut self.clients, &mut self.told);
+        self.transfers
+            .gather(world, &mut self.clients, &mut self.told);
         if let Some(audit) = &mut self.audit {
             audit.gather(world, checker)?;
         }
@@ -484,8 +578,13 @@ impl Workload {
     /// Plans the replacement of a voter that is about to lose its storage by the broker that starts in its place.
     fn loses_storage(&mut self, world: &World, id: BrokerId) {
         // The broker itself may not know that it is a voter.
-        let mut quorums = world.ids().into_iter().filter_map(|id| world.broker(id).map(Broker::quorum));
-        self.lost = quorums.find_map(|quorum| quorum.voter_directory(id)).map(|directory| (id, directory));
+        let mut quorums = world
+            .ids()
+            .into_iter()
+            .filter_map(|id| world.broker(id).map(Broker::quorum));
+        self.lost = quorums
+            .find_map(|quorum| quorum.voter_directory(id))
+            .map(|directory| (id, directory));
         for _ in 0..VOTER_CHANGES {
             let at = world.now() + Duration::from_millis(1000 + self.rng.below(5000));
             self.plans.push((at, Plan::ChangeVoters));
@@ -496,22 +595,38 @@ impl Workload {
     /// Makes a running broker a voter, or removes it, depending on what the broker itself knows. Never the leaving
     /// broker.
     fn change_of_voters(&mut self, world: &World) -> Option<AdminCall> {
-        let quorums = || world.ids().into_iter().map(|id| world.broker(id).map(Broker::quorum));
+        let quorums = || {
+            world
+                .ids()
+                .into_iter()
+                .map(|id| world.broker(id).map(Broker::quorum))
+        };
         let named = |(id, directory): (BrokerId, Uuid)| {
-            quorums().any(|quorum| quorum.is_none_or(|quorum| quorum.voter_directory(id) == Some(directory)))
+            quorums().any(|quorum| {
+                quorum.is_none_or(|quorum| quorum.voter_directory(id) == Some(directory))
+            })
         };
         self.lost = self.lost.filter(|lost| named(*lost));
         if let Some((id, directory)) = self.lost {
-            return Some(AdminCall::RemoveRaftVoter { id: id.0, directory });
+            return Some(AdminCall::RemoveRaftVoter {
+                id: id.0,
+                directory,
+            });
         }
         let id = BrokerId(1 + self.rng.below(self.brokers as u64) as i32);
         let quorum = world.broker(id)?.quorum();
         let directory = quorum.directory();
         Some(match quorum.voters().any(|voter| voter == id) {
-            true => AdminCall::RemoveRaftVoter { id: id.0, directory },
-            false => {
-                AdminCall::AddRaftVoter { id: id.0, directory, host: format!("broker-{id}"), port: 9092 }
-            }
+            true => AdminCall::RemoveRaftVoter {
+                id: id.0,
+                directory,
+            },
+            false => AdminCall::AddRaftVoter {
+                id: id.0,
+                directory,
+                host: format!("broker-{id}"),
+                port: 9092,
+            },
         })
     }
 
@@ -522,7 +637,10 @@ impl Workload {
             return Some(format!("producer {} waits for {:?}", load.name, load.calls));
         }
         if self.probes > 0 {
-            return Some(format!("{} of the last records were not acked", self.probes));
+            return Some(format!(
+                "{} of the last records were not acked",
+                self.probes
+            ));
         }
         if self.admin_calls > 0 {
             return Some("the admin client waits for results".to_owned());
@@ -530,13 +648,25 @@ impl Workload {
         if let Some(still) = self.transfers.waits_for(checker) {
             return Some(still);
         }
-        if let Some(still) = self.audit.as_ref().and_then(|audit| audit.waits_for(checker)) {
+        if let Some(still) = self
+            .audit
+            .as_ref()
+            .and_then(|audit| audit.waits_for(checker))
+        {
             return Some(still);
         }
-        if let Some(still) = self.workers.as_ref().and_then(|workers| workers.waits_for(checker)) {
+        if let Some(still) = self
+            .workers
+            .as_ref()
+            .and_then(|workers| workers.waits_for(checker))
+        {
             return Some(still);
         }
-        if let Some(still) = self.relay.as_ref().and_then(|relay| relay.waits_for(checker)) {
+        if let Some(still) = self
+            .relay
+            .as_ref()
+            .and_then(|relay| relay.waits_for(checker))
+        {
             return Some(still);
         }
         if let Some(still) = self.membership.as_ref().and_then(Membership::waits_for) {
@@ -544,18 +674,29 @@ impl Workload {
         }
         for reader in &self.readers {
             for log in checker.history.partitions() {
-                let Some(tp) = log.tp.as_ref().filter(|tp| reader.topics.contains(&tp.topic.as_str())) else {
+                let Some(tp) = log
+                    .tp
+                    .as_ref()
+                    .filter(|tp| reader.topics.contains(&tp.topic.as_str()))
+                else {
                     continue;
                 };
-                let committed = checker.group_offsets.committed(reader.group, &tp.topic, tp.partition.0);
+                let committed =
+                    checker
+                        .group_offsets
+                        .committed(reader.group, &tp.topic, tp.partition.0);
                 if committed.unwrap_or_default() != log.end() {
                     let (group, end) = (reader.group, log.end());
-                    let members = self.readers.iter().filter(|other| other.group == group).map(|one| {
-                        format!(
-                            "{} read {:?}, polls {:?}, commits {:?}",
-                            one.name, one.next, one.poll, one.committing
-                        )
-                    });
+                    let members = self
+                        .readers
+                        .iter()
+                        .filter(|other| other.group == group)
+                        .map(|one| {
+                            format!(
+                                "{} read {:?}, polls {:?}, commits {:?}",
+                                one.name, one.next, one.poll, one.committing
+                            )
+                        });
                     return Some(format!(
                         "group {group} has committed {committed:?} of {end} in {tp} ({})",
                         members.collect::<Vec<_>>().join("; ")
@@ -593,8 +734,11 @@ impl ProducerLoad {
         let mut records = Vec::new();
         for _ in 0..count {
             self.next += 1;
-            let name =
-                RecordName { idempotent: self.idempotent, producer: self.name.to_owned(), number: self.next };
+            let name = RecordName {
+                idempotent: self.idempotent,
+                producer: self.name.to_owned(),
+                number: self.next,
+            };
             records.push(ProducerRecord {
                 key: partition.is_none().then(|| key.clone().into()),
                 value: Some(name.value(rng.below(160) as usize)),
@@ -610,7 +754,11 @@ impl ProducerLoad {
             timeout: None,
         };
         let id = self.handle.call(world, call);
-        let oldest = self.calls.values().next().map_or(world.now(), |(at, ..)| *at);
+        let oldest = self
+            .calls
+            .values()
+            .next()
+            .map_or(world.now(), |(at, ..)| *at);
         self.calls.insert(id, (world.now(), oldest, names));
     }
 }
@@ -643,7 +791,9 @@ enum Outcome {
 
 fn outcome(error: &ClientError) -> Outcome {
     match error.kind {
-        FailureKind::Connection | FailureKind::Invalid | FailureKind::Unsupported => Outcome::Failed,
+        FailureKind::Connection | FailureKind::Invalid | FailureKind::Unsupported => {
+            Outcome::Failed
+        }
         FailureKind::Timeout | FailureKind::Closed | FailureKind::Protocol(_) => Outcome::Unknown,
     }
 }
@@ -651,24 +801,43 @@ fn outcome(error: &ClientError) -> Outcome {
 impl Reader {
     fn poll(&mut self, world: &mut World) {
         let wait = Duration::from_millis(500);
-        self.poll = Some(self.handle.call(world, ConsumerCall::Poll { batches_max: 4, wait }));
+        self.poll = Some(self.handle.call(
+            world,
+            ConsumerCall::Poll {
+                batches_max: 4,
+                wait,
+            },
+        ));
     }
 
     fn events(&mut self, owners: &mut OneOwner, told: &mut Told) -> Checked {
         for (at, event) in self.handle.take_events() {
-            if matches!(event, ConsumerEvent::Heartbeat | ConsumerEvent::Committed(_)) {
+            if matches!(
+                event,
+                ConsumerEvent::Heartbeat | ConsumerEvent::Committed(_)
+            ) {
                 continue;
             }
             told.push((at, format!("{}: {event:?}", self.name)));
-            let has = |partitions: &SortedMap<TopicName, Vec<i32>>, (topic, partition): &(TopicName, i32)| {
-                partitions.get(topic).is_some_and(|partitions| partitions.contains(partition))
+            let has = |partitions: &SortedMap<TopicName, Vec<i32>>,
+                       (topic, partition): &(TopicName, i32)| {
+                partitions
+                    .get(topic)
+                    .is_some_and(|partitions| partitions.contains(partition))
             };
             match event {
-                ConsumerEvent::Assigned { generation, member_id, partitions, .. } => {
+                ConsumerEvent::Assigned {
+                    generation,
+                    member_id,
+                    partitions,
+                    ..
+                } => {
                     self.next.retain(|place, _| has(&partitions, place));
                     owners.assigned(self.group, generation, &member_id, &partitions)?;
                 }
-                ConsumerEvent::Revoked(partitions) => self.next.retain(|place, _| !has(&partitions, place)),
+                ConsumerEvent::Revoked(partitions) => {
+                    self.next.retain(|place, _| !has(&partitions, place))
+                }
                 ConsumerEvent::Lost => self.next.clear(),
                 // The last is for share consumers.
                 ConsumerEvent::Assign { .. }
@@ -677,7 +846,10 @@ impl Reader {
                 | ConsumerEvent::NotAcknowledged { .. } => {}
                 ConsumerEvent::PartitionFailed(error) | ConsumerEvent::Crashed(error) => {
                     let what = format!("a consumer of {} gave up: {error:?}", self.group);
-                    return Err(Violation { invariant: "progress", what });
+                    return Err(Violation {
+                        invariant: "progress",
+                        what,
+                    });
                 }
             }
         }
@@ -694,7 +866,9 @@ impl Reader {
         for (_, call, result) in self.handle.take_replies() {
             if let Some((topic, partition, next)) = self.committing.remove(&call) {
                 match result {
-                    Ok(_) => checker.group_offsets.answered(self.group, &topic, partition, next)?,
+                    Ok(_) => checker
+                        .group_offsets
+                        .answered(self.group, &topic, partition, next)?,
                     Err(_) => self.again.push((topic, partition, next)),
                 }
             } else if self.poll == Some(call) {
@@ -724,15 +898,34 @@ impl Reader {
         batch: &FetchedBatch,
     ) -> Checked {
         let place = (batch.topic.clone(), batch.partition);
-        let committed = checker.group_offsets.committed(self.group, &batch.topic, batch.partition);
-        seen.given(&checker.history, batch, self.next.get(&place).copied(), committed)?;
-        let Some(next) = batch.records.last().map(|record| record.offset.0 + 1) else { return Ok(()) };
+        let committed = checker
+            .group_offsets
+            .committed(self.group, &batch.topic, batch.partition);
+        seen.given(
+            &checker.history,
+            batch,
+            self.next.get(&place).copied(),
+            committed,
+        )?;
+        let Some(next) = batch.records.last().map(|record| record.offset.0 + 1) else {
+            return Ok(());
+        };
         if self.next.insert(place, next).is_none() {
             let (name, topic, partition) = (&self.name, &batch.topic, batch.partition);
-            told.push((world.now(), format!("{name}: reads {topic}-{partition} up to {next}")));
+            told.push((
+                world.now(),
+                format!("{name}: reads {topic}-{partition} up to {next}"),
+            ));
         }
         let (topic, partition) = (batch.topic.clone(), batch.partition);
-        self.handle.call(world, ConsumerCall::Processed { topic: topic.clone(), partition, next });
+        self.handle.call(
+            world,
+            ConsumerCall::Processed {
+                topic: topic.clone(),
+                partition,
+                next,
+            },
+        );
         if self.commits {
             self.commit(world, topic, partition, next);
         }
@@ -755,7 +948,13 @@ struct ProducerKind {
 }
 
 const PRODUCERS: [ProducerKind; 6] = [
-    ProducerKind { name: "idempotent", acks: -1, idempotent: true, topic: "orders", partitions: Some(2) },
+    ProducerKind {
+        name: "idempotent",
+        acks: -1,
+        idempotent: true,
+        topic: "orders",
+        partitions: Some(2),
+    },
     ProducerKind {
         name: "idempotent ledger",
         acks: -1,
@@ -763,16 +962,42 @@ const PRODUCERS: [ProducerKind; 6] = [
         topic: "ledger",
         partitions: Some(1),
     },
-    ProducerKind { name: "all", acks: -1, idempotent: false, topic: "orders", partitions: None },
-    ProducerKind { name: "one", acks: 1, idempotent: false, topic: "orders", partitions: Some(2) },
-    ProducerKind { name: "solo", acks: 1, idempotent: false, topic: SOLO, partitions: Some(1) },
-    ProducerKind { name: "zero", acks: 0, idempotent: false, topic: "orders", partitions: Some(2) },
+    ProducerKind {
+        name: "all",
+        acks: -1,
+        idempotent: false,
+        topic: "orders",
+        partitions: None,
+    },
+    ProducerKind {
+        name: "one",
+        acks: 1,
+        idempotent: false,
+        topic: "orders",
+        partitions: Some(2),
+    },
+    ProducerKind {
+        name: "solo",
+        acks: 1,
+        idempotent: false,
+        topic: SOLO,
+        partitions: Some(1),
+    },
+    ProducerKind {
+        name: "zero",
+        acks: 0,
+        idempotent: false,
+        topic: "orders",
+        partitions: Some(2),
+    },
 ];
 
 fn client_options(name: &str, brokers: usize) -> ClientOptions {
     ClientOptions {
         client_id: name.to_owned(),
-        bootstrap: (1..=brokers).map(|id| (format!("broker-{id}"), 9092)).collect(),
+        bootstrap: (1..=brokers)
+            .map(|id| (format!("broker-{id}"), 9092))
+            .collect(),
         request_timeout: Duration::from_millis(1500),
     }
 }

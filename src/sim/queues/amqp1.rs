@@ -59,7 +59,10 @@ impl Amqp1Client {
         client.send(code::SASL_INIT, vec![Value::symbol("ANONYMOUS")]);
         client.unsent.extend(frame::HEADER);
         // ActiveMQ allows only one connection with each other container id.
-        client.send(code::OPEN, vec![Value::string(""), Value::Null, Value::Uint(frame_bytes_max)]);
+        client.send(
+            code::OPEN,
+            vec![Value::string(""), Value::Null, Value::Uint(frame_bytes_max)],
+        );
         let numbers = [FIRST_COUNT, window, u32::MAX].map(Value::Uint);
         client.send(code::BEGIN, [&[Value::Null][..], &numbers].concat());
         client
@@ -75,17 +78,35 @@ impl Amqp1Client {
     }
 
     /// Attaches a receiver without credit. Each filter is a descriptor and a value.
-    pub fn attach_receiver(&mut self, address: &str, is_presettled: bool, filters: &[(&str, Value)]) {
+    pub fn attach_receiver(
+        &mut self,
+        address: &str,
+        is_presettled: bool,
+        filters: &[(&str, Value)],
+    ) {
         let filters = filters.iter().map(|(name, value)| {
-            (Value::symbol(name), Value::Described(Box::new((Value::symbol(name), value.clone()))))
+            (
+                Value::symbol(name),
+                Value::Described(Box::new((Value::symbol(name), value.clone()))),
+            )
         });
         let mut source = Fields::new(code::SOURCE);
         source.set(0, Value::string(address));
         source.set(7, Value::Map(filters.collect()));
-        let (name, mode) = (Value::string("receiver"), Value::Ubyte(is_presettled.into()));
+        let (name, mode) = (
+            Value::string("receiver"),
+            Value::Ubyte(is_presettled.into()),
+        );
         self.send(
             code::ATTACH,
-            vec![name, HANDLE, Value::Bool(true), mode, Value::Null, source.into_value()],
+            vec![
+                name,
+                HANDLE,
+                Value::Bool(true),
+                mode,
+                Value::Null,
+                source.into_value(),
+            ],
         );
     }
 
@@ -97,10 +118,17 @@ impl Amqp1Client {
     /// Opens the window again, and with a receiver's delivery count and credit, sets these.
     pub fn flow(&mut self, link: Option<(u32, u32)>, drain: bool, echo: bool) {
         self.window_end = self.next_incoming + self.window;
-        let mut fields =
-            [self.next_incoming, self.window, self.next_outgoing, u32::MAX].map(Value::Uint).to_vec();
+        let mut fields = [
+            self.next_incoming,
+            self.window,
+            self.next_outgoing,
+            u32::MAX,
+        ]
+        .map(Value::Uint)
+        .to_vec();
         fields.extend(
-            link.into_iter().flat_map(|(count, credit)| [HANDLE, Value::Uint(count), Value::Uint(credit)]),
+            link.into_iter()
+                .flat_map(|(count, credit)| [HANDLE, Value::Uint(count), Value::Uint(credit)]),
         );
         fields.resize(8, Value::Null);
         fields.extend([drain, echo].map(Value::Bool));
@@ -134,7 +162,16 @@ impl Amqp1Client {
     /// Settles the received messages from one id to another.
     pub fn settle(&mut self, first: u32, last: u32, state: Value) {
         let yes = Value::Bool(true);
-        self.send(code::DISPOSITION, vec![yes.clone(), Value::Uint(first), Value::Uint(last), yes, state]);
+        self.send(
+            code::DISPOSITION,
+            vec![
+                yes.clone(),
+                Value::Uint(first),
+                Value::Uint(last),
+                yes,
+                state,
+            ],
+        );
     }
 
     /// Sends an empty frame.
@@ -155,9 +192,16 @@ impl Amqp1Client {
                 self.input.advance(frame::HEADER.len());
                 continue;
             }
-            let Some(length) = frame::measure(&self.input).expect("a frame has a valid size") else { return };
-            assert!(length <= self.frame_bytes_max as usize, "a frame has {length} bytes");
-            if let Some(frame) = frame::read(&self.input.split_to(length).freeze()).expect("a frame is valid")
+            let Some(length) = frame::measure(&self.input).expect("a frame has a valid size")
+            else {
+                return;
+            };
+            assert!(
+                length <= self.frame_bytes_max as usize,
+                "a frame has {length} bytes"
+            );
+            if let Some(frame) =
+                frame::read(&self.input.split_to(length).freeze()).expect("a frame is valid")
             {
                 self.frame(frame);
             }
@@ -173,14 +217,29 @@ impl Amqp1Client {
         frame::write(&mut self.unsent, 0, code, fields, &[]);
     }
 
-    fn frame(&mut self, Frame { performative: fields, payload, .. }: Frame) {
+    fn frame(
+        &mut self,
+        Frame {
+            performative: fields,
+            payload,
+            ..
+        }: Frame,
+    ) {
         if fields.code != code::TRANSFER {
             self.partial.take_if(|_| fields.code == code::DETACH);
             return self.received.push_back(Incoming::Frame(fields));
         }
-        assert!(!self.is_window_closed(), "a transfer is beyond the session's window");
+        assert!(
+            !self.is_window_closed(),
+            "a transfer is beyond the session's window"
+        );
         self.next_incoming += 1;
-        let first = || (fields.required(1).expect("a delivery has an id"), Vec::new());
+        let first = || {
+            (
+                fields.required(1).expect("a delivery has an id"),
+                Vec::new(),
+            )
+        };
         let (id, mut bytes) = self.partial.take().unwrap_or_else(first);
         bytes.extend_from_slice(&payload);
         match fields.get(5) {

@@ -30,7 +30,14 @@ pub struct Login {
 impl Default for Login {
     fn default() -> Self {
         let (user, password, vhost) = ("guest".to_owned(), "guest".to_owned(), "/".to_owned());
-        Self { user, password, vhost, label: String::new(), heartbeat: 0, frame_max: 131_072 }
+        Self {
+            user,
+            password,
+            vhost,
+            label: String::new(),
+            heartbeat: 0,
+            frame_max: 131_072,
+        }
     }
 }
 
@@ -86,16 +93,34 @@ impl AmqpClient {
 
     /// Sends a method. The caller opens channels.
     pub fn send(&mut self, channel: u16, method: &Method) {
-        frame::write_method(self.early.as_mut().unwrap_or(&mut self.unsent), channel, method);
+        frame::write_method(
+            self.early.as_mut().unwrap_or(&mut self.unsent),
+            channel,
+            method,
+        );
     }
 
     /// Sends basic.publish and the message.
     pub fn publish(&mut self, channel: u16, message: &Message, mandatory: bool) {
         let exchange = Bytes::copy_from_slice(message.exchange.as_bytes());
         let routing_key = message.routing_key.clone();
-        self.send(channel, &Method::BasicPublish { exchange, routing_key, mandatory, immediate: false });
+        self.send(
+            channel,
+            &Method::BasicPublish {
+                exchange,
+                routing_key,
+                mandatory,
+                immediate: false,
+            },
+        );
         let to = self.early.as_mut().unwrap_or(&mut self.unsent);
-        frame::write_content(to, channel, &message.properties, &message.body, self.login.frame_max);
+        frame::write_content(
+            to,
+            channel,
+            &message.properties,
+            &message.body,
+            self.login.frame_max,
+        );
     }
 
     /// Sends a heartbeat.
@@ -112,7 +137,10 @@ impl AmqpClient {
     pub fn receive(&mut self, bytes: Bytes) {
         self.splitter.push(bytes);
         let payload_max = self.login.frame_max as usize - frame::OVERHEAD;
-        while let Some(frame) = self.splitter.next_frame(payload_max).expect("the server sends a valid frame")
+        while let Some(frame) = self
+            .splitter
+            .next_frame(payload_max)
+            .expect("the server sends a valid frame")
         {
             self.frame(frame);
         }
@@ -123,19 +151,44 @@ impl AmqpClient {
         self.received.pop_front()
     }
 
-    fn frame(&mut self, Frame { kind, channel, payload }: Frame) {
+    fn frame(
+        &mut self,
+        Frame {
+            kind,
+            channel,
+            payload,
+        }: Frame,
+    ) {
         match (kind, self.partials.get_mut(&channel)) {
             (Kind::Heartbeat, _) => frame::write_heartbeat(&mut self.unsent),
             (Kind::Method, None) => {
-                self.method(channel, Method::decode(payload).expect("the server sends a valid method"));
+                self.method(
+                    channel,
+                    Method::decode(payload).expect("the server sends a valid method"),
+                );
             }
-            (Kind::Header, Some(Partial { header: header @ None, .. })) => {
-                let mut read = ContentHeader::decode(payload).expect("the server sends a valid header");
-                let properties = codec::read_properties(&mut read.properties).expect("valid properties");
+            (
+                Kind::Header,
+                Some(Partial {
+                    header: header @ None,
+                    ..
+                }),
+            ) => {
+                let mut read =
+                    ContentHeader::decode(payload).expect("the server sends a valid header");
+                let properties =
+                    codec::read_properties(&mut read.properties).expect("valid properties");
                 *header = Some((read.body_size as usize, properties));
                 self.complete(channel);
             }
-            (Kind::Body, Some(Partial { header: Some((size, _)), body, .. })) => {
+            (
+                Kind::Body,
+                Some(Partial {
+                    header: Some((size, _)),
+                    body,
+                    ..
+                }),
+            ) => {
                 body.extend_from_slice(&payload);
                 assert!(body.len() <= *size, "a body is longer than its header says");
                 self.complete(channel);
@@ -145,46 +198,120 @@ impl AmqpClient {
     }
 
     fn complete(&mut self, channel: u16) {
-        let is_whole =
-            |partial: &Partial| partial.header.as_ref().is_some_and(|(size, _)| *size == partial.body.len());
-        let whole = self.partials.extract_if(channel..=channel, |_, partial| is_whole(partial)).next();
-        if let Some((_, Partial { method, header: Some((_, properties)), body })) = whole
-            && let Method::BasicDeliver { exchange, routing_key, .. }
-            | Method::BasicGetOk { exchange, routing_key, .. }
-            | Method::BasicReturn { exchange, routing_key, .. } = &method
+        let is_whole = |partial: &Partial| {
+            partial
+                .header
+                .as_ref()
+                .is_some_and(|(size, _)| *size == partial.body.len())
+        };
+        let whole = self
+            .partials
+            .extract_if(channel..=channel, |_, partial| is_whole(partial))
+            .next();
+        if let Some((
+            _,
+            Partial {
+                method,
+                header: Some((_, properties)),
+                body,
+            },
+        )) = whole
+            && let Method::BasicDeliver {
+                exchange,
+                routing_key,
+                ..
+            }
+            | Method::BasicGetOk {
+                exchange,
+                routing_key,
+                ..
+            }
+            | Method::BasicReturn {
+                exchange,
+                routing_key,
+                ..
+            } = &method
         {
-            let (exchange, routing_key) = (String::from_utf8_lossy(exchange).into(), routing_key.clone());
-            let message = Some(Message { exchange, routing_key, properties, body: body.into() });
-            self.received.push_back(Received { channel, method, message });
+            let (exchange, routing_key) = (
+                String::from_utf8_lossy(exchange).into(),
+                routing_key.clone(),
+            );
+            let message = Some(Message {
+                exchange,
+                routing_key,
+                properties,
+                body: body.into(),
+            });
+            self.received.push_back(Received {
+                channel,
+                method,
+                message,
+            });
         }
     }
 
     fn method(&mut self, channel: u16, method: Method) {
         let to = &mut self.unsent;
         match method {
-            Method::ConnectionStart { .. } => return frame::write_method(to, 0, &start_ok(&self.login)),
+            Method::ConnectionStart { .. } => {
+                return frame::write_method(to, 0, &start_ok(&self.login));
+            }
             Method::ConnectionTune { channel_max, .. } => {
-                let Login { frame_max, heartbeat, .. } = self.login;
-                frame::write_method(to, 0, &Method::ConnectionTuneOk { channel_max, frame_max, heartbeat });
+                let Login {
+                    frame_max,
+                    heartbeat,
+                    ..
+                } = self.login;
+                frame::write_method(
+                    to,
+                    0,
+                    &Method::ConnectionTuneOk {
+                        channel_max,
+                        frame_max,
+                        heartbeat,
+                    },
+                );
                 let virtual_host = self.login.vhost.clone().into();
                 return frame::write_method(to, 0, &Method::ConnectionOpen { virtual_host });
             }
             Method::ConnectionOpenOk => to.extend(self.early.take().unwrap_or_default()),
-            Method::ConnectionClose { .. } => frame::write_method(to, 0, &Method::ConnectionCloseOk),
-            Method::ChannelClose { .. } => frame::write_method(to, channel, &Method::ChannelCloseOk),
+            Method::ConnectionClose { .. } => {
+                frame::write_method(to, 0, &Method::ConnectionCloseOk)
+            }
+            Method::ChannelClose { .. } => {
+                frame::write_method(to, channel, &Method::ChannelCloseOk)
+            }
             _ if method.has_content() => {
-                self.partials.insert(channel, Partial { method, header: None, body: Vec::new() });
+                self.partials.insert(
+                    channel,
+                    Partial {
+                        method,
+                        header: None,
+                        body: Vec::new(),
+                    },
+                );
                 return;
             }
             _ => {}
         }
-        self.received.push_back(Received { channel, method, message: None });
+        self.received.push_back(Received {
+            channel,
+            method,
+            message: None,
+        });
     }
 }
 
 fn start_ok(login: &Login) -> Method {
-    let capabilities = ["authentication_failure_close", "connection.blocked", "consumer_cancel_notify"];
-    let capabilities = capabilities.into_iter().map(|name| (name, Value::Bool(true))).collect();
+    let capabilities = [
+        "authentication_failure_close",
+        "connection.blocked",
+        "consumer_cancel_notify",
+    ];
+    let capabilities = capabilities
+        .into_iter()
+        .map(|name| (name, Value::Bool(true)))
+        .collect();
     let mut client_properties = Table::from_iter([("capabilities", Value::Table(capabilities))]);
     if !login.label.is_empty() {
         client_properties.set("connection_name", Value::text(&login.label));

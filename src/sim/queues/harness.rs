@@ -9,8 +9,8 @@ use tabmq_base::config::{BrokerConfig, Profile};
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, Compression, TopicPartition};
 use tabmq_client::{
-    Admin, AdminCall, AdminReply, CallId, ClientError, ClientInput, Producer, ProducerCall, ProducerRecord,
-    ProducerReply,
+    Admin, AdminCall, AdminReply, CallId, ClientError, ClientInput, Producer, ProducerCall,
+    ProducerRecord, ProducerReply,
 };
 use tabmq_management::{Request, Response};
 use tabmq_protocol::records::Record;
@@ -50,10 +50,20 @@ impl Delivered {
     /// The delivery in a deliver or a get-ok.
     pub fn of(received: Received) -> Option<Self> {
         match received.method {
-            Method::BasicDeliver { delivery_tag: tag, redelivered, .. }
-            | Method::BasicGetOk { delivery_tag: tag, redelivered, .. } => {
-                Some(Self { tag, redelivered, message: received.message? })
+            Method::BasicDeliver {
+                delivery_tag: tag,
+                redelivered,
+                ..
             }
+            | Method::BasicGetOk {
+                delivery_tag: tag,
+                redelivered,
+                ..
+            } => Some(Self {
+                tag,
+                redelivered,
+                message: received.message?,
+            }),
             _ => None,
         }
     }
@@ -102,16 +112,26 @@ impl Harness {
                 ("default.replication.factor", &replicas),
             ];
             for (name, value) in own.iter().chain(configs) {
-                config.set(name, value).unwrap_or_else(|error| panic!("{error}"));
+                config
+                    .set(name, value)
+                    .unwrap_or_else(|error| panic!("{error}"));
             }
             config
         };
         let start = Instant(1_800_000_000_000);
-        let mut world = World::new(seed, start, (1..=brokers).map(config).collect(), Latencies::default());
+        let mut world = World::new(
+            seed,
+            start,
+            (1..=brokers).map(config).collect(),
+            Latencies::default(),
+        );
         world.forget_frequent_events();
         let patience = Duration::from_secs(60);
         world.run_until(patience, "the brokers run", |world| {
-            world.ids().into_iter().all(|id| world.broker(id).is_some_and(|broker| broker.is_running()))
+            world
+                .ids()
+                .into_iter()
+                .all(|id| world.broker(id).is_some_and(|broker| broker.is_running()))
         });
         Self {
             admin: kafka::admin(&world),
@@ -130,7 +150,9 @@ impl Harness {
     /// Starts a server, and waits until it has loaded or ended. An earlier one is not killed.
     pub fn start_server(&mut self) -> ServerId {
         let id = self.host.start(&mut self.world);
-        self.run_until("the server has loaded", |harness| harness.host.state(id) != Some(&State::Loading));
+        self.run_until("the server has loaded", |harness| {
+            harness.host.state(id) != Some(&State::Loading)
+        });
         id
     }
 
@@ -167,13 +189,19 @@ impl Harness {
 
     /// The committed records that a partition's leader has.
     pub fn records(&self, topic: &str, partition: i32) -> Vec<Record> {
-        kafka::committed(&self.world, &partition_of(topic, partition)).expect("the partition has a leader").1
+        kafka::committed(&self.world, &partition_of(topic, partition))
+            .expect("the partition has a leader")
+            .1
     }
 
     /// A call of Kafka's admin client.
     pub fn admin(&mut self, call: AdminCall) -> Result<AdminReply, ClientError> {
-        self.admin.give(&mut self.world, ClientInput::Call(CallId(0), call));
-        self.wait_for("the admin client's result", |harness| harness.admin.replies.pop_front()).1
+        self.admin
+            .give(&mut self.world, ClientInput::Call(CallId(0), call));
+        self.wait_for("the admin client's result", |harness| {
+            harness.admin.replies.pop_front()
+        })
+        .1
     }
 
     /// Produces records with acks=all. The topic is created if it is missing.
@@ -198,31 +226,50 @@ impl Harness {
 
     /// Any call of Kafka's producer.
     pub fn call_producer(&mut self, call: ProducerCall) -> Result<ProducerReply, ClientError> {
-        self.producer.give(&mut self.world, ClientInput::Call(CallId(0), call));
-        self.wait_for("the producer's result", |harness| harness.producer.replies.pop_front()).1
+        self.producer
+            .give(&mut self.world, ClientInput::Call(CallId(0), call));
+        self.wait_for("the producer's result", |harness| {
+            harness.producer.replies.pop_front()
+        })
+        .1
     }
 
     /// A request of the management API, as the program that runs the server. Returns the status and the JSON.
     pub fn api(&mut self, method: &str, path: &str, body: &str) -> (u16, serde_json::Value) {
-        let request = Request { method: method.into(), path: path.into(), body: body.into(), login: None };
+        let request = Request {
+            method: method.into(),
+            path: path.into(),
+            body: body.into(),
+            login: None,
+        };
         let call = self.host.request(request);
         let response = self.wait_for(path, |harness| harness.responses.remove(&call));
         let response = response.expect("the server answers before it ends");
-        (response.status, serde_json::from_str(&response.body).unwrap_or_default())
+        (
+            response.status,
+            serde_json::from_str(&response.body).unwrap_or_default(),
+        )
     }
 
     /// Connects as guest, and opens `CHANNEL`.
     pub fn connect(&mut self) -> SocketId {
         let socket = self.dial(Login::default());
         assert_eq!(self.reply(socket, 0).method, Method::ConnectionOpenOk);
-        assert_eq!(self.call(socket, Method::ChannelOpen), Method::ChannelOpenOk);
+        assert_eq!(
+            self.call(socket, Method::ChannelOpen),
+            Method::ChannelOpenOk
+        );
         socket
     }
 
     /// Begins to connect, and does not wait.
     pub fn dial(&mut self, login: Login) -> SocketId {
         let socket = self.host.connect(self.world.now());
-        let peer = Peer { client: AmqpClient::new(login), received: VecDeque::new(), is_closed: false };
+        let peer = Peer {
+            client: AmqpClient::new(login),
+            received: VecDeque::new(),
+            is_closed: false,
+        };
         self.peers.insert(socket, peer);
         self.flush(socket);
         socket
@@ -235,7 +282,9 @@ impl Harness {
 
     /// A client's connection.
     pub fn peer(&mut self, socket: SocketId) -> &mut Peer {
-        self.peers.get_mut(&socket).expect("the socket is one of this harness")
+        self.peers
+            .get_mut(&socket)
+            .expect("the socket is one of this harness")
     }
 
     /// Sends a method, and does not wait.
@@ -281,8 +330,16 @@ impl Harness {
     }
 
     /// As `publish`, on any channel.
-    pub fn publish_on(&mut self, socket: SocketId, channel: u16, message: &Message, mandatory: bool) {
-        self.peer(socket).client.publish(channel, message, mandatory);
+    pub fn publish_on(
+        &mut self,
+        socket: SocketId,
+        channel: u16,
+        message: &Message,
+        mandatory: bool,
+    ) {
+        self.peer(socket)
+            .client
+            .publish(channel, message, mandatory);
         self.flush(socket);
     }
 
@@ -292,44 +349,74 @@ impl Harness {
             let mut is_accepted = None;
             let peer = harness.peer(socket);
             peer.received.retain(|received| match received.method {
-                Method::BasicAck { delivery_tag, multiple }
-                | Method::BasicNack { delivery_tag, multiple, .. } => {
+                Method::BasicAck {
+                    delivery_tag,
+                    multiple,
+                }
+                | Method::BasicNack {
+                    delivery_tag,
+                    multiple,
+                    ..
+                } => {
                     if delivery_tag == number || (multiple && delivery_tag > number) {
-                        is_accepted.get_or_insert(matches!(received.method, Method::BasicAck { .. }));
+                        is_accepted
+                            .get_or_insert(matches!(received.method, Method::BasicAck { .. }));
                     }
                     delivery_tag > number || is_accepted.is_none()
                 }
                 _ => true,
             });
-            assert!(is_accepted.is_some() || !peer.is_closed, "the socket closed before confirm {number}");
+            assert!(
+                is_accepted.is_some() || !peer.is_closed,
+                "the socket closed before confirm {number}"
+            );
             is_accepted
         })
     }
 
     /// Waits for a consumer's next message.
     pub fn next_delivery(&mut self, socket: SocketId) -> Delivered {
-        let is_delivery = |received: &Received| matches!(received.method, Method::BasicDeliver { .. });
-        Delivered::of(self.next(socket, "a delivery", is_delivery)).expect("a deliver has a message")
+        let is_delivery =
+            |received: &Received| matches!(received.method, Method::BasicDeliver { .. });
+        Delivered::of(self.next(socket, "a delivery", is_delivery))
+            .expect("a deliver has a message")
     }
 
     /// basic.get; `None` if the queue is empty.
     pub fn get(&mut self, socket: SocketId, queue: &str, no_ack: bool) -> Option<Delivered> {
         self.send(socket, crate::methods::get(queue, no_ack));
         let reply = self.reply(socket, CHANNEL);
-        assert!(matches!(reply.method, Method::BasicGetOk { .. } | Method::BasicGetEmpty), "{reply:?}");
+        assert!(
+            matches!(
+                reply.method,
+                Method::BasicGetOk { .. } | Method::BasicGetEmpty
+            ),
+            "{reply:?}"
+        );
         Delivered::of(reply)
     }
 
     /// Takes all messages of a queue with gets, and returns their bodies.
     pub fn drain(&mut self, socket: SocketId, queue: &str) -> Vec<Bytes> {
-        std::iter::from_fn(|| self.get(socket, queue, true)).map(|delivered| delivered.message.body).collect()
+        std::iter::from_fn(|| self.get(socket, queue, true))
+            .map(|delivered| delivered.message.body)
+            .collect()
     }
 
     /// Waits for the first method that is `wanted`, and takes it. Others stay.
-    pub fn next(&mut self, socket: SocketId, what: &str, wanted: impl Fn(&Received) -> bool) -> Received {
+    pub fn next(
+        &mut self,
+        socket: SocketId,
+        what: &str,
+        wanted: impl Fn(&Received) -> bool,
+    ) -> Received {
         self.wait_for(what, |harness| {
             let peer = harness.peer(socket);
-            let found = peer.received.iter().position(&wanted).and_then(|at| peer.received.remove(at));
+            let found = peer
+                .received
+                .iter()
+                .position(&wanted)
+                .and_then(|at| peer.received.remove(at));
             assert!(
                 found.is_some() || !peer.is_closed,
                 "the socket closed before {what}: {:?}",
@@ -352,7 +439,12 @@ impl Harness {
             if let Some(value) = found(self) {
                 return value;
             }
-            assert!(self.step(until), "not within {:?}: {what}; states: {:?}", self.patience, self.states);
+            assert!(
+                self.step(until),
+                "not within {:?}: {what}; states: {:?}",
+                self.patience,
+                self.states
+            );
         }
     }
 
@@ -364,8 +456,9 @@ impl Harness {
 
     /// Runs the next event. If that is later than `until`, this only moves the time to `until` and returns false.
     pub fn step(&mut self, until: Instant) -> bool {
-        let wake_at =
-            [self.admin.wake_at, self.producer.wake_at].into_iter().fold(self.host.next_at(), earliest);
+        let wake_at = [self.admin.wake_at, self.producer.wake_at]
+            .into_iter()
+            .fold(self.host.next_at(), earliest);
         let world = &mut self.world;
         let has_stepped = world.step(wake_at.map_or(until, |at| at.min(until)).max(world.now()));
         while let Some(what) = world.pop_inbox() {
@@ -395,7 +488,8 @@ impl Harness {
                 Heard::Bytes(socket, bytes) => {
                     let peer = self.peer(socket);
                     peer.client.receive(bytes);
-                    peer.received.extend(std::iter::from_fn(|| peer.client.pop()));
+                    peer.received
+                        .extend(std::iter::from_fn(|| peer.client.pop()));
                     self.flush(socket);
                 }
                 Heard::Closed(socket) => self.peer(socket).is_closed = true,
@@ -414,5 +508,8 @@ impl Harness {
 }
 
 fn partition_of(topic: &str, partition: i32) -> TopicPartition {
-    TopicPartition { topic: topic.into(), partition: partition.into() }
+    TopicPartition {
+        topic: topic.into(),
+        partition: partition.into(),
+    }
 }

@@ -94,7 +94,10 @@ pub trait PackageCalls {
 
 impl PackageCalls for Host {
     fn connect_jobs(&mut self, now: Instant) -> SocketId {
-        self.connect_as(now, Peer::speaking("jobs", true).expect("the server speaks it"))
+        self.connect_as(
+            now,
+            Peer::speaking("jobs", true).expect("the server speaks it"),
+        )
     }
 
     fn advance_to(&mut self, ahead: Duration) {
@@ -153,8 +156,16 @@ impl Host {
         if sharing.as_ref().is_none_or(|sharing| !sharing.is_standby) {
             self.target = self.newest;
         }
-        let bootstrap = world.ids().iter().map(|id| (format!("broker-{id}"), 9092)).collect();
-        let options = Options { bootstrap, seed: self.rng.next_u64(), cache_bytes: self.cache_bytes };
+        let bootstrap = world
+            .ids()
+            .iter()
+            .map(|id| (format!("broker-{id}"), 9092))
+            .collect();
+        let options = Options {
+            bootstrap,
+            seed: self.rng.next_u64(),
+            cache_bytes: self.cache_bytes,
+        };
         let date = world.wall_clock().date(world.now());
         let mut process = Process::new(match sharing {
             Some(sharing) => Server::sharing(date, options, sharing),
@@ -168,14 +179,20 @@ impl Host {
 
     /// Ends a server's process at once. What it has sent still arrives; then its sockets close.
     pub fn kill(&mut self, world: &mut World, id: ServerId) {
-        let Some(mut process) = self.processes.remove(&id) else { return };
+        let Some(mut process) = self.processes.remove(&id) else {
+            return;
+        };
         process.hang_up(world);
-        let theirs = self.sockets.iter().filter(|(_, socket)| socket.server == Some(id));
+        let theirs = self
+            .sockets
+            .iter()
+            .filter(|(_, socket)| socket.server == Some(id));
         for socket in theirs.map(|(socket, _)| *socket).collect::<Vec<_>>() {
             self.close_at_server(world.now(), socket);
         }
         let unanswered = self.requests.extract_if(.., |_, server| *server == id);
-        self.heard.extend(unanswered.map(|(call, _)| Heard::Response(call, None)));
+        self.heard
+            .extend(unanswered.map(|(call, _)| Heard::Response(call, None)));
     }
 
     /// Asks a server to commit what is left, and to end.
@@ -193,7 +210,9 @@ impl Host {
     /// Switches `Heard::Event` on or off, also for later servers.
     pub fn set_tracing(&mut self, is_on: bool) {
         self.is_tracing = is_on;
-        self.processes.values_mut().for_each(|process| process.push(Input::Trace(is_on)));
+        self.processes
+            .values_mut()
+            .for_each(|process| process.push(Input::Trace(is_on)));
     }
 
     /// The server that was started last, whether it runs or not.
@@ -234,8 +253,14 @@ impl Host {
     pub(crate) fn connect_as(&mut self, now: Instant, peer: Peer) -> SocketId {
         self.next_socket += 1;
         let id = SocketId(self.next_socket);
-        self.sockets
-            .insert(id, Socket { server: Some(self.target), unaccepted: Some(peer), ..Socket::default() });
+        self.sockets.insert(
+            id,
+            Socket {
+                server: Some(self.target),
+                unaccepted: Some(peer),
+                ..Socket::default()
+            },
+        );
         match self.processes.contains_key(&self.target) {
             true => self.carry(now, id, Transit::Up(Some(Bytes::new()))),
             false => self.close_at_server(now, id),
@@ -251,7 +276,9 @@ impl Host {
     /// Closes a client's end, after the bytes that it has sent. The client hears nothing more.
     pub fn close(&mut self, now: Instant, id: SocketId) {
         self.carry(now, id, Transit::Up(None));
-        let Some(socket) = self.sockets.get_mut(&id) else { return };
+        let Some(socket) = self.sockets.get_mut(&id) else {
+            return;
+        };
         socket.is_client_gone = true;
         if socket.server.is_none() {
             self.sockets.remove(&id);
@@ -260,7 +287,9 @@ impl Host {
 
     /// Breaks a socket: bytes on their way are lost, and both ends see it close.
     pub fn reset(&mut self, id: SocketId) {
-        let Some(socket) = self.sockets.remove(&id) else { return };
+        let Some(socket) = self.sockets.remove(&id) else {
+            return;
+        };
         if let Some(server) = socket.server.filter(|_| socket.unaccepted.is_none()) {
             self.push(server, Input::Closed(id));
         }
@@ -271,9 +300,16 @@ impl Host {
 
     /// Lets a client stop reading its socket, or go on.
     pub fn set_reading(&mut self, id: SocketId, is_reading: bool) {
-        let Some(socket) = self.sockets.get_mut(&id) else { return };
+        let Some(socket) = self.sockets.get_mut(&id) else {
+            return;
+        };
         if is_reading {
-            socket.held.take().into_iter().flatten().for_each(|bytes| self.reach_client(id, bytes));
+            socket
+                .held
+                .take()
+                .into_iter()
+                .flatten()
+                .for_each(|bytes| self.reach_client(id, bytes));
         } else {
             socket.held.get_or_insert_default();
         }
@@ -281,8 +317,17 @@ impl Host {
 
     /// The bytes of a client that have reached the server's end, and that the server has not used.
     pub fn unread_bytes(&self, id: SocketId) -> usize {
-        let waiting = |socket: &Socket| socket.arrived.iter().flatten().map(Bytes::len).sum::<usize>();
-        self.sockets.get(&id).map_or(0, |socket| socket.unread + waiting(socket))
+        let waiting = |socket: &Socket| {
+            socket
+                .arrived
+                .iter()
+                .flatten()
+                .map(Bytes::len)
+                .sum::<usize>()
+        };
+        self.sockets
+            .get(&id)
+            .map_or(0, |socket| socket.unread + waiting(socket))
     }
 
     /// Gives the server of `connect` a request of the management API. One `Heard::Response` follows.
@@ -300,26 +345,39 @@ impl Host {
 
     /// Takes what has arrived from a broker. Returns false if it is for another client.
     pub fn take(&mut self, world: &mut World, what: &ToClient) -> bool {
-        let owner = self.processes.iter_mut().find_map(|(id, process)| process.take(what).then_some(*id));
+        let owner = self
+            .processes
+            .iter_mut()
+            .find_map(|(id, process)| process.take(what).then_some(*id));
         owner.map(|id| self.turn(world, id)).is_some()
     }
 
     /// When `wake` is due. It may be in the past.
     pub fn next_at(&self) -> Option<Instant> {
         let transit = self.transits.first_key_value().map(|((at, _), _)| *at);
-        self.processes.values().map(Process::next_at).fold(transit, earliest)
+        self.processes
+            .values()
+            .map(Process::next_at)
+            .fold(transit, earliest)
     }
 
     /// Does what is due: bytes arrive, and each server with inputs has one turn.
     pub fn wake(&mut self, world: &mut World) {
         let now = world.now();
-        while let Some(first) = self.transits.first_entry().filter(|first| first.key().0 <= now) {
+        while let Some(first) = self
+            .transits
+            .first_entry()
+            .filter(|first| first.key().0 <= now)
+        {
             match first.remove() {
                 (id, Transit::Up(bytes)) => self.reach_server(id, bytes),
                 (id, Transit::Down(bytes)) => self.reach_client(id, bytes),
             }
         }
-        let due = self.processes.iter().filter(|(_, process)| process.next_at().is_some_and(|at| at <= now));
+        let due = self
+            .processes
+            .iter()
+            .filter(|(_, process)| process.next_at().is_some_and(|at| at <= now));
         for id in due.map(|(id, _)| *id).collect::<Vec<_>>() {
             self.turn(world, id);
         }
@@ -337,16 +395,24 @@ impl Host {
     }
 
     fn turn(&mut self, world: &mut World, id: ServerId) {
-        let Some(process) = self.processes.get_mut(&id) else { return };
+        let Some(process) = self.processes.get_mut(&id) else {
+            return;
+        };
         let (outputs, now) = (process.turn(world), world.now());
-        let has_ended = matches!(process.state, State::Fenced | State::Failed(_) | State::Stopped);
+        let has_ended = matches!(
+            process.state,
+            State::Fenced | State::Failed(_) | State::Stopped
+        );
         for output in outputs {
             match output {
                 Output::Send(socket, bytes) => self.carry(now, socket, Transit::Down(Some(bytes))),
                 Output::Read(socket, count) => self.read(socket, count),
                 Output::Close(socket) => self.close_at_server(now, socket),
                 Output::Response(call, response) => {
-                    assert!(self.requests.remove(&call).is_some(), "{call:?} was answered twice");
+                    assert!(
+                        self.requests.remove(&call).is_some(),
+                        "{call:?} was answered twice"
+                    );
                     self.heard.push_back(Heard::Response(call, Some(response)));
                 }
                 Output::State(state) => self.heard.push_back(Heard::State(id, state)),
@@ -360,12 +426,24 @@ impl Host {
     }
 
     fn carry(&mut self, now: Instant, id: SocketId, transit: Transit) {
-        let Some(socket) = self.sockets.get_mut(&id).filter(|socket| socket.server.is_some()) else { return };
-        let spread = Duration::from_millis(self.rng.below(self.latency_spread.as_millis() as u64 + 1));
-        let last = if matches!(transit, Transit::Up(_)) { &mut socket.up_at } else { &mut socket.down_at };
+        let Some(socket) = self
+            .sockets
+            .get_mut(&id)
+            .filter(|socket| socket.server.is_some())
+        else {
+            return;
+        };
+        let spread =
+            Duration::from_millis(self.rng.below(self.latency_spread.as_millis() as u64 + 1));
+        let last = if matches!(transit, Transit::Up(_)) {
+            &mut socket.up_at
+        } else {
+            &mut socket.down_at
+        };
         *last = (*last).max(now + self.latency_min + spread);
         self.next_number += 1;
-        self.transits.insert((*last, self.next_number), (id, transit));
+        self.transits
+            .insert((*last, self.next_number), (id, transit));
     }
 
     fn close_at_server(&mut self, now: Instant, id: SocketId) {
@@ -384,9 +462,19 @@ impl Host {
 
     /// Opens a socket's window by `count`, and gives its server what fits.
     fn read(&mut self, id: SocketId, count: usize) {
-        let Some(socket) = self.sockets.get_mut(&id) else { return };
-        let Some(process) = socket.server.and_then(|server| self.processes.get_mut(&server)) else { return };
-        assert!(count <= socket.unread, "the server has read more of {id:?} than it got");
+        let Some(socket) = self.sockets.get_mut(&id) else {
+            return;
+        };
+        let Some(process) = socket
+            .server
+            .and_then(|server| self.processes.get_mut(&server))
+        else {
+            return;
+        };
+        assert!(
+            count <= socket.unread,
+            "the server has read more of {id:?} than it got"
+        );
         socket.unread -= count;
         if let Some(peer) = socket.unaccepted.take() {
             let (port, own) = (50_000 + id.0 % 15_000, peer.usual_port());
@@ -412,7 +500,9 @@ impl Host {
     }
 
     fn reach_client(&mut self, id: SocketId, bytes: Option<Bytes>) {
-        let Some(socket) = self.sockets.get_mut(&id) else { return };
+        let Some(socket) = self.sockets.get_mut(&id) else {
+            return;
+        };
         let (server, is_heard) = (socket.server, !socket.is_client_gone);
         match (&mut socket.held, bytes) {
             (Some(held), bytes) if is_heard => held.push(bytes),
@@ -420,7 +510,8 @@ impl Host {
                 if let Some(server) = server {
                     self.push(server, Input::Written(id, bytes.len()));
                 }
-                self.heard.extend(is_heard.then_some(Heard::Bytes(id, bytes)));
+                self.heard
+                    .extend(is_heard.then_some(Heard::Bytes(id, bytes)));
             }
             (_, None) => {
                 self.sockets.remove(&id);

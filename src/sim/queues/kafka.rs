@@ -6,8 +6,8 @@ use std::ops::Range;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, Offset, TopicPartition};
 use tabmq_client::{
-    Admin, AdminCall, CallId, Client, ClientError, ClientInput, ClientOptions, Partitioner, Producer,
-    ProducerOptions, TransactionalOptions,
+    Admin, AdminCall, CallId, Client, ClientError, ClientInput, ClientOptions, Partitioner,
+    Producer, ProducerOptions, TransactionalOptions,
 };
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::records::{Record, decode_records};
@@ -23,7 +23,11 @@ pub(crate) struct KafkaClient<C: Client> {
 
 impl<C: Client> KafkaClient<C> {
     fn new(wired: Wired<C>) -> Self {
-        Self { wired, wake_at: None, replies: VecDeque::new() }
+        Self {
+            wired,
+            wake_at: None,
+            replies: VecDeque::new(),
+        }
     }
 
     pub(crate) fn give(&mut self, world: &mut World, input: ClientInput<C::Call>) {
@@ -36,7 +40,10 @@ impl<C: Client> KafkaClient<C> {
 
     /// Takes what has arrived. Returns false if it is for another client.
     pub(crate) fn take(&mut self, world: &mut World, what: &ToClient) -> bool {
-        self.wired.input_for(what).map(|input| self.give(world, input)).is_some()
+        self.wired
+            .input_for(what)
+            .map(|input| self.give(world, input))
+            .is_some()
     }
 
     /// Gives a tick if one is due.
@@ -48,7 +55,10 @@ impl<C: Client> KafkaClient<C> {
 }
 
 pub(crate) fn admin(world: &World) -> KafkaClient<Admin> {
-    KafkaClient::new(Wired::new(Admin::new(options(world, "admin"), Duration::from_secs(10))))
+    KafkaClient::new(Wired::new(Admin::new(
+        options(world, "admin"),
+        Duration::from_secs(10),
+    )))
 }
 
 pub(crate) fn producer(world: &World, seed: u64) -> KafkaClient<Producer> {
@@ -69,7 +79,10 @@ pub(crate) fn producer_with(
         batch_bytes: 16 << 10,
         buffer_bytes: 32 << 20,
         delivery_timeout: Duration::from_secs(10),
-        transactional: transactional_id.map(|id| TransactionalOptions { id: id.to_owned(), timeout }),
+        transactional: transactional_id.map(|id| TransactionalOptions {
+            id: id.to_owned(),
+            timeout,
+        }),
         create_topics: true,
     };
     KafkaClient::new(wire_with_date(Producer::new(options, seed)))
@@ -78,37 +91,61 @@ pub(crate) fn producer_with(
 fn options(world: &World, name: &str) -> ClientOptions {
     ClientOptions {
         client_id: name.to_owned(),
-        bootstrap: world.ids().iter().map(|id| (format!("broker-{id}"), 9092)).collect(),
+        bootstrap: world
+            .ids()
+            .iter()
+            .map(|id| (format!("broker-{id}"), 9092))
+            .collect(),
         request_timeout: Duration::from_millis(1500),
     }
 }
 
 /// The running broker that leads a partition in the highest epoch.
 pub(crate) fn leader(world: &World, tp: &TopicPartition) -> Option<BrokerId> {
-    let statuses =
-        world.ids().into_iter().filter_map(|id| Some((id, world.broker(id)?.replicas().status(tp)?)));
+    let statuses = world
+        .ids()
+        .into_iter()
+        .filter_map(|id| Some((id, world.broker(id)?.replicas().status(tp)?)));
     let leaders = statuses.filter(|(_, status)| status.role == "leader");
-    leaders.max_by_key(|(_, status)| status.leader_epoch).map(|(id, _)| id)
+    leaders
+        .max_by_key(|(_, status)| status.leader_epoch)
+        .map(|(id, _)| id)
 }
 
 /// Gives a topic short segments, which are compacted at each chance.
 pub(crate) fn compact_eagerly(topic: &str) -> AdminCall {
     const TOPIC: i8 = 2;
-    let changes =
-        [("segment.ms", "300"), ("min.cleanable.dirty.ratio", "0.01"), ("min.compaction.lag.ms", "0")];
-    let changes = changes.map(|(name, value)| (name.to_owned(), Some(value.to_owned()))).to_vec();
-    AdminCall::AlterConfigs { resources: vec![(TOPIC, topic.to_owned(), changes)], validate_only: false }
+    let changes = [
+        ("segment.ms", "300"),
+        ("min.cleanable.dirty.ratio", "0.01"),
+        ("min.compaction.lag.ms", "0"),
+    ];
+    let changes = changes
+        .map(|(name, value)| (name.to_owned(), Some(value.to_owned())))
+        .to_vec();
+    AdminCall::AlterConfigs {
+        resources: vec![(TOPIC, topic.to_owned(), changes)],
+        validate_only: false,
+    }
 }
 
 /// The offsets of a partition's committed records on its leader, and the records that are left of them.
-pub(crate) fn committed(world: &World, tp: &TopicPartition) -> Option<(Range<Offset>, Vec<Record>)> {
+pub(crate) fn committed(
+    world: &World,
+    tp: &TopicPartition,
+) -> Option<(Range<Offset>, Vec<Record>)> {
     let id = leader(world, tp)?;
     let replicas = world.broker(id)?.replicas();
     let log = replicas.log(tp)?;
     let offsets = log.log_start_offset()..replicas.status(tp)?.high_watermark;
     let bytes = tabmq_sim::invariants::read(log, world.storage(id)?, offsets.start, offsets.end);
-    let data = batches(&bytes).map_while(Result::ok).filter(|(header, _)| !header.is_control());
-    let records = data.flat_map(|(_, range)| decode_records(&bytes.slice(range)).expect("a valid batch"));
-    let records = records.filter(|record| offsets.contains(&record.offset)).collect();
+    let data = batches(&bytes)
+        .map_while(Result::ok)
+        .filter(|(header, _)| !header.is_control());
+    let records =
+        data.flat_map(|(_, range)| decode_records(&bytes.slice(range)).expect("a valid batch"));
+    let records = records
+        .filter(|record| offsets.contains(&record.offset))
+        .collect();
     Some((offsets, records))
 }

@@ -10,8 +10,16 @@ fn text(text: &str) -> Bytes {
 
 /// A persistent message.
 pub fn message(exchange: &str, routing_key: &str, body: impl Into<Bytes>) -> Message {
-    let properties = Properties { delivery_mode: Some(2), ..Properties::default() };
-    Message { exchange: exchange.into(), routing_key: text(routing_key), properties, body: body.into() }
+    let properties = Properties {
+        delivery_mode: Some(2),
+        ..Properties::default()
+    };
+    Message {
+        exchange: exchange.into(),
+        routing_key: text(routing_key),
+        properties,
+        body: body.into(),
+    }
 }
 
 /// Declares a durable queue.
@@ -31,7 +39,15 @@ pub fn check_queue(queue: &str) -> Method {
 
 fn queue_declare(queue: &str, passive: bool, durable: bool, arguments: Table) -> Method {
     let (exclusive, auto_delete, nowait) = (false, false, false);
-    Method::QueueDeclare { queue: text(queue), passive, durable, exclusive, auto_delete, nowait, arguments }
+    Method::QueueDeclare {
+        queue: text(queue),
+        passive,
+        durable,
+        exclusive,
+        auto_delete,
+        nowait,
+        arguments,
+    }
 }
 
 /// Declares a durable exchange.
@@ -53,43 +69,79 @@ pub fn declare_exchange(exchange: &str, kind: &str, arguments: Table) -> Method 
 /// Binds a queue to an exchange.
 pub fn bind(queue: &str, exchange: &str, routing_key: &str) -> Method {
     let (queue, exchange, routing_key) = (text(queue), text(exchange), text(routing_key));
-    Method::QueueBind { queue, exchange, routing_key, nowait: false, arguments: Table::default() }
+    Method::QueueBind {
+        queue,
+        exchange,
+        routing_key,
+        nowait: false,
+        arguments: Table::default(),
+    }
 }
 
 /// Deletes a queue.
 pub fn delete_queue(queue: &str) -> Method {
-    Method::QueueDelete { queue: text(queue), if_unused: false, if_empty: false, nowait: false }
+    Method::QueueDelete {
+        queue: text(queue),
+        if_unused: false,
+        if_empty: false,
+        nowait: false,
+    }
 }
 
 /// Removes a queue's ready messages.
 pub fn purge(queue: &str) -> Method {
-    Method::QueuePurge { queue: text(queue), nowait: false }
+    Method::QueuePurge {
+        queue: text(queue),
+        nowait: false,
+    }
 }
 
 /// Sets the prefetch of the channel's next consumers.
 pub fn qos(prefetch_count: u16) -> Method {
-    Method::BasicQos { prefetch_size: 0, prefetch_count, global: false }
+    Method::BasicQos {
+        prefetch_size: 0,
+        prefetch_count,
+        global: false,
+    }
 }
 
 /// Starts a consumer, whose tag the server makes.
 pub fn consume(queue: &str, no_ack: bool, arguments: Table) -> Method {
     let (no_local, exclusive, nowait, consumer_tag) = (false, false, false, Bytes::new());
-    Method::BasicConsume { queue: text(queue), consumer_tag, no_local, no_ack, exclusive, nowait, arguments }
+    Method::BasicConsume {
+        queue: text(queue),
+        consumer_tag,
+        no_local,
+        no_ack,
+        exclusive,
+        nowait,
+        arguments,
+    }
 }
 
 /// Asks for one message.
 pub fn get(queue: &str, no_ack: bool) -> Method {
-    Method::BasicGet { queue: text(queue), no_ack }
+    Method::BasicGet {
+        queue: text(queue),
+        no_ack,
+    }
 }
 
 /// Acknowledges one delivery.
 pub fn ack(delivery_tag: u64) -> Method {
-    Method::BasicAck { delivery_tag, multiple: false }
+    Method::BasicAck {
+        delivery_tag,
+        multiple: false,
+    }
 }
 
 /// Gives one delivery back, or rejects it.
 pub fn nack(delivery_tag: u64, requeue: bool) -> Method {
-    Method::BasicNack { delivery_tag, multiple: false, requeue }
+    Method::BasicNack {
+        delivery_tag,
+        multiple: false,
+        requeue,
+    }
 }
 
 /// Asks for confirms.
@@ -99,10 +151,20 @@ pub fn confirm_select() -> Method {
 
 /// Closes a channel.
 pub fn close_channel() -> Method {
-    Method::ChannelClose { reply_code: 200, reply_text: Bytes::new(), class_id: 0, method_id: 0 }
+    Method::ChannelClose {
+        reply_code: 200,
+        reply_text: Bytes::new(),
+        class_id: 0,
+        method_id: 0,
+    }
 }
 
 /// Closes the connection, on channel 0.
 pub fn close_connection() -> Method {
-    Method::ConnectionClose { reply_code: 200, reply_text: Bytes::new(), class_id: 0, method_id: 0 }
+    Method::ConnectionClose {
+        reply_code: 200,
+        reply_text: Bytes::new(),
+        class_id: 0,
+        method_id: 0,
+    }
 }

@@ -22,7 +22,10 @@ pub fn handshake(client_id: &str) -> Vec<u8> {
     });
     frames.extend(command(types::CONNECTION_INFO, |to| {
         to.object(types::CONNECTION_ID).string(Some(CONNECTION));
-        to.string(Some(client_id.as_bytes())).zeros("ssabbb").byte(true).zeros("bs");
+        to.string(Some(client_id.as_bytes()))
+            .zeros("ssabbb")
+            .byte(true)
+            .zeros("bs");
     }));
     frames
 }
@@ -37,12 +40,17 @@ pub fn transaction<'a, 'b>(to: &'a mut Writer<'b>, is_in_one: bool) -> &'a mut W
     if !is_in_one {
         return to.zeros("o");
     }
-    to.object(types::LOCAL_TRANSACTION_ID).long(1).object(types::CONNECTION_ID).string(Some(CONNECTION))
+    to.object(types::LOCAL_TRANSACTION_ID)
+        .long(1)
+        .object(types::CONNECTION_ID)
+        .string(Some(CONNECTION))
 }
 
 /// Writes the id of a message of the only producer.
 pub fn message_id<'a, 'b>(to: &'a mut Writer<'b>, sequence: i64) -> &'a mut Writer<'b> {
-    id(to.object(types::MESSAGE_ID).zeros("s"), types::PRODUCER_ID).long(sequence).long(0)
+    id(to.object(types::MESSAGE_ID).zeros("s"), types::PRODUCER_ID)
+        .long(sequence)
+        .long(0)
 }
 
 /// A persistent message.
@@ -85,8 +93,13 @@ impl<'a> Message<'a> {
     /// Its frame.
     pub fn frame(self) -> Vec<u8> {
         command(self.kind, |to| {
-            id(to, types::PRODUCER_ID).object(types::QUEUE).string(Some(self.to.as_bytes()));
-            message_id(transaction(to, self.is_transacted).zeros("o"), self.sequence);
+            id(to, types::PRODUCER_ID)
+                .object(types::QUEUE)
+                .string(Some(self.to.as_bytes()));
+            message_id(
+                transaction(to, self.is_transacted).zeros("o"),
+                self.sequence,
+            );
             to.zeros("osis").byte(true).zeros("lyols");
             for bytes in [self.content, self.properties] {
                 to.byte(true).sized(|to| to.0.extend(bytes));

@@ -131,12 +131,19 @@ impl Process {
 
     /// Keeps what has arrived from a broker for the next turn. Returns false if it is for another client.
     pub(crate) fn take(&mut self, what: &ToClient) -> bool {
-        self.wired.input_for(what).map(|input| self.push(from_broker(input))).is_some()
+        self.wired
+            .input_for(what)
+            .map(|input| self.push(from_broker(input)))
+            .is_some()
     }
 
     /// When the next turn is due.
     pub(crate) fn next_at(&self) -> Option<Instant> {
-        let at = if self.inputs.is_empty() { self.wake_at } else { Some(Instant(0)) };
+        let at = if self.inputs.is_empty() {
+            self.wake_at
+        } else {
+            Some(Instant(0))
+        };
         at.filter(|_| !self.is_paused)
     }
 
@@ -151,7 +158,10 @@ impl Process {
         }
         let inputs = ClientInput::Call(
             CallId(0),
-            Turn { inputs: std::mem::take(&mut self.inputs), declines: self.declines },
+            Turn {
+                inputs: std::mem::take(&mut self.inputs),
+                declines: self.declines,
+            },
         );
         self.wake_at = self.wired.give(world, inputs, |said| {
             if let Said::Event(output) = said {

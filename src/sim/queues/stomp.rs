@@ -15,7 +15,11 @@ impl StompClient {
     /// A client that has sent CONNECT, with these headers too.
     pub fn connecting(headers: &[(&str, &str)]) -> Self {
         let mut client = Self::default();
-        client.send("CONNECT", &[&[("accept-version", "1.2")], headers].concat(), &[]);
+        client.send(
+            "CONNECT",
+            &[&[("accept-version", "1.2")], headers].concat(),
+            &[],
+        );
         client
     }
 

@@ -62,21 +62,38 @@ fn survives(seed: u64) {
     }
     bench.ready();
     bench.settled("orders", 1, 3);
-    let tp = TopicPartition { topic: "orders".into(), partition: 0.into() };
-    bench.world.run_until(Duration::from_secs(5), "the high watermark is at the end again", |world| {
-        let mut replicas = world.ids().into_iter().filter_map(|id| world.broker(id)?.replicas().status(&tp));
-        replicas.all(|replica| replica.high_watermark == replica.log_end)
-    });
+    let tp = TopicPartition {
+        topic: "orders".into(),
+        partition: 0.into(),
+    };
+    bench.world.run_until(
+        Duration::from_secs(5),
+        "the high watermark is at the end again",
+        |world| {
+            let mut replicas = world
+                .ids()
+                .into_iter()
+                .filter_map(|id| world.broker(id)?.replicas().status(&tp));
+            replicas.all(|replica| replica.high_watermark == replica.log_end)
+        },
+    );
     let leader = bench.leader("orders", 0);
-    let log: Vec<String> =
-        bench.fetch(leader, "orders", 0).into_iter().map(|value| String::from_utf8(value).unwrap()).collect();
+    let log: Vec<String> = bench
+        .fetch(leader, "orders", 0)
+        .into_iter()
+        .map(|value| String::from_utf8(value).unwrap())
+        .collect();
     let kept: Vec<&String> = log.iter().filter(|value| acked.contains(value)).collect();
     assert_eq!(
         kept,
         acked.iter().collect::<Vec<_>>(),
         "seed {seed}: acked records lost, doubled or out of order"
     );
-    assert!(acked.len() > STEPS / 4, "seed {seed}: only {} of {STEPS} steps acked anything", acked.len());
+    assert!(
+        acked.len() > STEPS / 4,
+        "seed {seed}: only {} of {STEPS} steps acked anything",
+        acked.len()
+    );
 }
 
 #[test]

@@ -36,9 +36,12 @@ fn fetch(
     request: FetchRequest,
     asked: fetch_request::FetchPartition,
 ) -> fetch_response::PartitionData {
-    let topic =
-        fetch_request::FetchTopic::default().with_topic(TopicName(text("t"))).with_partitions(vec![asked]);
-    let Response::Fetch(mut response) = bench.ask(BROKER, 12, request.with_topics(vec![topic]).into()) else {
+    let topic = fetch_request::FetchTopic::default()
+        .with_topic(TopicName(text("t")))
+        .with_partitions(vec![asked]);
+    let Response::Fetch(mut response) =
+        bench.ask(BROKER, 12, request.with_topics(vec![topic]).into())
+    else {
         panic!()
     };
     response.responses.remove(0).partitions.remove(0)
@@ -52,7 +55,10 @@ fn delete_before(bench: &mut Bench, offset: i64) {
     bench.ask(
         BROKER,
         2,
-        DeleteRecordsRequest::default().with_topics(vec![topic]).with_timeout_ms(5000).into(),
+        DeleteRecordsRequest::default()
+            .with_topics(vec![topic])
+            .with_timeout_ms(5000)
+            .into(),
     );
 }
 
@@ -68,9 +74,16 @@ fn only_a_committed_read_that_succeeds_has_a_list_of_aborted_transactions() {
         // Kafka has an empty list for a partition that does not exist.
         (0, 9, 0, true),
     ] {
-        let data =
-            fetch(&mut bench, FetchRequest::default().with_isolation_level(isolation), at(partition, offset));
-        assert_eq!(data.aborted_transactions, has_list.then(Vec::new), "{isolation} {partition} {offset}");
+        let data = fetch(
+            &mut bench,
+            FetchRequest::default().with_isolation_level(isolation),
+            at(partition, offset),
+        );
+        assert_eq!(
+            data.aborted_transactions,
+            has_list.then(Vec::new),
+            "{isolation} {partition} {offset}"
+        );
     }
 }
 
@@ -80,8 +93,17 @@ fn a_fetch_out_of_range_has_no_offsets() {
     delete_before(&mut bench, 1);
     for offset in [-1, 0, 4] {
         let data = fetch(&mut bench, FetchRequest::default(), at(0, offset));
-        let found = (data.error_code, data.log_start_offset, data.high_watermark, data.last_stable_offset);
-        assert_eq!(found, (ErrorCode::OffsetOutOfRange.code(), -1, -1, -1), "{offset}");
+        let found = (
+            data.error_code,
+            data.log_start_offset,
+            data.high_watermark,
+            data.last_stable_offset,
+        );
+        assert_eq!(
+            found,
+            (ErrorCode::OffsetOutOfRange.code(), -1, -1, -1),
+            "{offset}"
+        );
     }
 }
 
@@ -97,8 +119,16 @@ fn a_client_that_names_a_follower_which_the_partition_lacks_is_refused() {
         (-2, 0, -1, None),
     ] {
         let request = FetchRequest::default().with_replica_id(BrokerId(replica));
-        let data = fetch(&mut bench, request, at(partition, 0).with_current_leader_epoch(epoch));
-        assert_eq!(ErrorCode::try_from_code(data.error_code), error, "{replica} {partition} {epoch}");
+        let data = fetch(
+            &mut bench,
+            request,
+            at(partition, 0).with_current_leader_epoch(epoch),
+        );
+        assert_eq!(
+            ErrorCode::try_from_code(data.error_code),
+            error,
+            "{replica} {partition} {epoch}"
+        );
         assert_eq!(data.records.unwrap().is_empty(), error.is_some());
     }
 }
@@ -118,7 +148,11 @@ fn a_fetch_waits_for_min_bytes_only_while_the_log_can_not_fill_it() {
             .with_max_bytes(max_bytes)
             .with_max_wait_ms(2000);
         let begun = bench.world.now();
-        let data = fetch(&mut bench, request, at(0, 0).with_partition_max_bytes(partition_bytes));
+        let data = fetch(
+            &mut bench,
+            request,
+            at(0, 0).with_partition_max_bytes(partition_bytes),
+        );
         assert!(!data.records.unwrap().is_empty());
         let waited = bench.world.now().since(begun) >= Duration::from_secs(2);
         assert_eq!(waited, waits, "{min_bytes} {max_bytes} {partition_bytes}");
@@ -135,8 +169,12 @@ fn the_earliest_offset_has_the_epoch_of_its_record_or_else_the_leaders() {
         let topic = list_offsets_request::ListOffsetsTopic::default()
             .with_name(TopicName(text("t")))
             .with_partitions(vec![asked]);
-        let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
-        let Response::ListOffsets(response) = bench.ask(BROKER, 8, request.into()) else { panic!() };
+        let request = ListOffsetsRequest::default()
+            .with_replica_id(BrokerId(-1))
+            .with_topics(vec![topic]);
+        let Response::ListOffsets(response) = bench.ask(BROKER, 8, request.into()) else {
+            panic!()
+        };
         response.topics[0].partitions[0].leader_epoch
     };
     assert_eq!([epoch(&mut bench, 1, -2), epoch(&mut bench, 1, -4)], [0, 0]);
@@ -146,15 +184,25 @@ fn the_earliest_offset_has_the_epoch_of_its_record_or_else_the_leaders() {
     bench.settled("t", 2, 1);
     let current = epoch(&mut bench, 0, -1);
     assert!(current > 0);
-    assert_eq!([epoch(&mut bench, 0, -2), epoch(&mut bench, 1, -2)], [0, current]);
+    assert_eq!(
+        [epoch(&mut bench, 0, -2), epoch(&mut bench, 1, -2)],
+        [0, current]
+    );
     delete_before(&mut bench, 3);
     assert_eq!(epoch(&mut bench, 0, -2), current);
 }
 
 fn coordinator(bench: &mut Bench, version: i16, key: &str) -> (Option<ErrorCode>, i32) {
-    let request = FindCoordinatorRequest::default().with_key_type(2).with_coordinator_keys(vec![text(key)]);
-    let Response::FindCoordinator(response) = bench.ask(BROKER, version, request.into()) else { panic!() };
-    (ErrorCode::try_from_code(response.coordinators[0].error_code), response.coordinators[0].node_id.0)
+    let request = FindCoordinatorRequest::default()
+        .with_key_type(2)
+        .with_coordinator_keys(vec![text(key)]);
+    let Response::FindCoordinator(response) = bench.ask(BROKER, version, request.into()) else {
+        panic!()
+    };
+    (
+        ErrorCode::try_from_code(response.coordinators[0].error_code),
+        response.coordinators[0].node_id.0,
+    )
 }
 
 /// One topic id, as Kafka writes it and in hex.
@@ -163,11 +211,25 @@ const ID: [&str; 2] = ["-_8AESIzRFVmd4iZqrvM3Q", "fbff00112233445566778899aabbcc
 #[test]
 fn a_wrong_share_key_is_an_invalid_request() {
     let mut bench = cluster();
-    let keys =
-        ["x", "", "g:ID", ":ID:0", " :ID:0", "g:ID:x", "g:ID:", "g:IDA:0", "g:topic:0", "g:ID:2147483648"];
+    let keys = [
+        "x",
+        "",
+        "g:ID",
+        ":ID:0",
+        " :ID:0",
+        "g:ID:x",
+        "g:ID:",
+        "g:IDA:0",
+        "g:topic:0",
+        "g:ID:2147483648",
+    ];
     for (version, key) in keys.map(|key| (6, key)).into_iter().chain([(5, "g:ID:0")]) {
         let found = coordinator(&mut bench, version, &key.replace("ID", ID[0]));
-        assert_eq!(found, (Some(ErrorCode::InvalidRequest), -1), "{key} in version {version}");
+        assert_eq!(
+            found,
+            (Some(ErrorCode::InvalidRequest), -1),
+            "{key} in version {version}"
+        );
     }
 }
 
@@ -178,7 +240,8 @@ fn a_share_key_names_the_same_coordinator_however_its_topic_id_is_written() {
     coordinator(&mut bench, 6, &format!("g:{}:0", ID[0]));
     bench.world.run_for(Duration::from_secs(2));
     for partition in 0..20 {
-        let [kafkas, own] = ID.map(|id| coordinator(&mut bench, 6, &format!("a:group:{id}:{partition}")));
+        let [kafkas, own] =
+            ID.map(|id| coordinator(&mut bench, 6, &format!("a:group:{id}:{partition}")));
         assert_eq!((kafkas.0, kafkas), (None, own), "{partition}");
     }
 }
@@ -188,8 +251,13 @@ fn a_log_directory_in_memory_has_a_size_of_which_records_take_a_part() {
     let mut bench = cluster();
     let sizes = |bench: &mut Bench| {
         let request = DescribeLogDirsRequest::default().with_topics(None);
-        let Response::DescribeLogDirs(response) = bench.ask(BROKER, 4, request.into()) else { panic!() };
-        (response.results[0].total_bytes, response.results[0].usable_bytes)
+        let Response::DescribeLogDirs(response) = bench.ask(BROKER, 4, request.into()) else {
+            panic!()
+        };
+        (
+            response.results[0].total_bytes,
+            response.results[0].usable_bytes,
+        )
     };
     let (total, usable) = sizes(&mut bench);
     assert!(0 < usable && usable < total);

@@ -29,8 +29,13 @@ fn produce(bench: &mut Bench, leader: BrokerId, records: Bytes) -> (i16, i64) {
     let topic = produce_request::TopicProduceData::default()
         .with_name(TopicName(StrBytes::from_static_str("orders")))
         .with_partition_data(vec![data]);
-    let request = ProduceRequest::default().with_acks(-1).with_timeout_ms(5000).with_topic_data(vec![topic]);
-    let Response::Produce(response) = bench.ask(leader, 9, Request::from(request)) else { panic!() };
+    let request = ProduceRequest::default()
+        .with_acks(-1)
+        .with_timeout_ms(5000)
+        .with_topic_data(vec![topic]);
+    let Response::Produce(response) = bench.ask(leader, 9, Request::from(request)) else {
+        panic!()
+    };
     let answer = &response.responses[0].partition_responses[0];
     (answer.error_code, answer.base_offset)
 }
@@ -55,15 +60,26 @@ fn a_batch_that_claims_two_billion_records_in_61_bytes_moves_no_offset() {
 #[test]
 fn random_bytes_with_a_valid_checksum_are_not_appended() {
     let (mut bench, leader) = bench();
-    assert_eq!(produce(&mut bench, leader, forged(1, b"noise")), (ErrorCode::InvalidRecord.code(), -1));
+    assert_eq!(
+        produce(&mut bench, leader, forged(1, b"noise")),
+        (ErrorCode::InvalidRecord.code(), -1)
+    );
 }
 
 /// Two records with keys, of an idempotent producer.
 fn good(bench: &Bench) -> Vec<u8> {
     let producer = Some((ProducerId(1), ProducerEpoch(0), 0));
-    let mut builder = BatchBuilder::new(BatchOptions { producer, ..BatchOptions::default() });
+    let mut builder = BatchBuilder::new(BatchOptions {
+        producer,
+        ..BatchOptions::default()
+    });
     for key in [b"a", b"b"] {
-        builder.push(bench.world.now().as_timestamp(), Some(key), Some(b"value"), &[]);
+        builder.push(
+            bench.world.now().as_timestamp(),
+            Some(key),
+            Some(b"value"),
+            &[],
+        );
     }
     builder.build().to_vec()
 }
@@ -83,34 +99,83 @@ fn sealed<const N: usize>(batch: &mut [u8], at: usize, value: [u8; N]) {
 fn each_invalid_field_gets_kafkas_error_and_nothing_is_written() {
     use ErrorCode::{CorruptMessage, InvalidRecord};
     let (mut bench, leader) = bench();
-    let stored = |bench: &Bench| bench.world.storage(leader).map(|storage| storage.size_bytes());
+    let stored = |bench: &Bench| {
+        bench
+            .world
+            .storage(leader)
+            .map(|storage| storage.size_bytes())
+    };
     type Change = fn(&mut Vec<u8>);
     let wrong: [(&str, Change, ErrorCode); 19] = [
         ("no bytes", Vec::clear, InvalidRecord),
-        ("a record's bit", |b| *b.last_mut().unwrap() ^= 1, CorruptMessage),
+        (
+            "a record's bit",
+            |b| *b.last_mut().unwrap() ^= 1,
+            CorruptMessage,
+        ),
         ("the checksum", |b| b[20] ^= 1, CorruptMessage),
         ("magic 0", |b| b[16] = 0, InvalidRecord),
         ("magic 1", |b| b[16] = 1, InvalidRecord),
         ("magic 3", |b| b[16] = 3, CorruptMessage),
         ("magic -1", |b| b[16] = 0xff, CorruptMessage),
         ("a length beyond the end", |b| b[11] += 1, InvalidRecord),
-        ("bytes cut off the end", |b| b.truncate(b.len() - 3), InvalidRecord),
+        (
+            "bytes cut off the end",
+            |b| b.truncate(b.len() - 3),
+            InvalidRecord,
+        ),
         ("a length within the batch", |b| b[11] -= 1, CorruptMessage),
-        ("a length below a header's", |b| set(b, 8, 13i32.to_be_bytes()), CorruptMessage),
-        ("a negative length", |b| set(b, 8, (-5i32).to_be_bytes()), CorruptMessage),
+        (
+            "a length below a header's",
+            |b| set(b, 8, 13i32.to_be_bytes()),
+            CorruptMessage,
+        ),
+        (
+            "a negative length",
+            |b| set(b, 8, (-5i32).to_be_bytes()),
+            CorruptMessage,
+        ),
         ("a base offset", |b| b[7] = 1, InvalidRecord),
-        ("a last offset delta too large", |b| sealed(b, 23, 2i32.to_be_bytes()), InvalidRecord),
-        ("a negative last offset delta", |b| sealed(b, 23, (-1i32).to_be_bytes()), InvalidRecord),
-        ("a count too small", |b| sealed(b, 57, 1i32.to_be_bytes()), InvalidRecord),
-        ("no record", |b| sealed(b, 57, 0i32.to_be_bytes()), InvalidRecord),
-        ("a negative count", |b| sealed(b, 57, (-2i32).to_be_bytes()), InvalidRecord),
-        ("a producer without a sequence", |b| sealed(b, 53, (-1i32).to_be_bytes()), InvalidRecord),
+        (
+            "a last offset delta too large",
+            |b| sealed(b, 23, 2i32.to_be_bytes()),
+            InvalidRecord,
+        ),
+        (
+            "a negative last offset delta",
+            |b| sealed(b, 23, (-1i32).to_be_bytes()),
+            InvalidRecord,
+        ),
+        (
+            "a count too small",
+            |b| sealed(b, 57, 1i32.to_be_bytes()),
+            InvalidRecord,
+        ),
+        (
+            "no record",
+            |b| sealed(b, 57, 0i32.to_be_bytes()),
+            InvalidRecord,
+        ),
+        (
+            "a negative count",
+            |b| sealed(b, 57, (-2i32).to_be_bytes()),
+            InvalidRecord,
+        ),
+        (
+            "a producer without a sequence",
+            |b| sealed(b, 53, (-1i32).to_be_bytes()),
+            InvalidRecord,
+        ),
     ];
     let before = stored(&bench);
     for (what, change, code) in wrong {
         let mut batch = good(&bench);
         change(&mut batch);
-        assert_eq!(produce(&mut bench, leader, batch.into()), (code.code(), -1), "{what}");
+        assert_eq!(
+            produce(&mut bench, leader, batch.into()),
+            (code.code(), -1),
+            "{what}"
+        );
         assert_eq!(stored(&bench), before, "{what}");
     }
     // Record count and last offset delta agree with each other, but not with the number of records.
@@ -118,11 +183,19 @@ fn each_invalid_field_gets_kafkas_error_and_nothing_is_written() {
         let mut batch = good(&bench);
         sealed(&mut batch, 23, (count - 1).to_be_bytes());
         sealed(&mut batch, 57, count.to_be_bytes());
-        assert_eq!(produce(&mut bench, leader, batch.into()), (InvalidRecord.code(), -1), "{count} records");
+        assert_eq!(
+            produce(&mut bench, leader, batch.into()),
+            (InvalidRecord.code(), -1),
+            "{count} records"
+        );
         assert_eq!(stored(&bench), before);
     }
     let batch = good(&bench).into();
-    assert_eq!(produce(&mut bench, leader, batch), (0, 0), "the same without a fault");
+    assert_eq!(
+        produce(&mut bench, leader, batch),
+        (0, 0),
+        "the same without a fault"
+    );
 }
 
 #[test]
@@ -136,10 +209,17 @@ fn a_wrong_maximum_timestamp_is_corrected() {
     let topic = list_offsets_request::ListOffsetsTopic::default()
         .with_name(TopicName(StrBytes::from_static_str("orders")))
         .with_partitions(vec![data]);
-    let request = ListOffsetsRequest::default().with_replica_id(BrokerIdOfWire(-1)).with_topics(vec![topic]);
-    let Response::ListOffsets(response) = bench.ask(leader, 7, Request::from(request)) else { panic!() };
+    let request = ListOffsetsRequest::default()
+        .with_replica_id(BrokerIdOfWire(-1))
+        .with_topics(vec![topic]);
+    let Response::ListOffsets(response) = bench.ask(leader, 7, Request::from(request)) else {
+        panic!()
+    };
     let answer = &response.topics[0].partitions[0];
-    assert_eq!((answer.error_code, answer.offset, answer.timestamp), (0, 0, now));
+    assert_eq!(
+        (answer.error_code, answer.offset, answer.timestamp),
+        (0, 0, now)
+    );
 }
 
 /// Error code, log start offset, indexes of the invalid records, and message of the first one in the response.
@@ -148,12 +228,24 @@ fn blamed(bench: &mut Bench, leader: BrokerId, records: Bytes) -> (i16, i64, Vec
     let topic = produce_request::TopicProduceData::default()
         .with_name(TopicName(StrBytes::from_static_str("orders")))
         .with_partition_data(vec![data]);
-    let request = ProduceRequest::default().with_acks(-1).with_timeout_ms(5000).with_topic_data(vec![topic]);
-    let Response::Produce(response) = bench.ask(leader, 9, Request::from(request)) else { panic!() };
+    let request = ProduceRequest::default()
+        .with_acks(-1)
+        .with_timeout_ms(5000)
+        .with_topic_data(vec![topic]);
+    let Response::Produce(response) = bench.ask(leader, 9, Request::from(request)) else {
+        panic!()
+    };
     let answer = &response.responses[0].partition_responses[0];
     assert_eq!(answer.error_code == 0, answer.error_message.is_none());
-    let places = answer.record_errors.iter().map(|error| error.batch_index).collect();
-    let first = answer.record_errors.first().and_then(|error| error.batch_index_error_message.as_ref());
+    let places = answer
+        .record_errors
+        .iter()
+        .map(|error| error.batch_index)
+        .collect();
+    let first = answer
+        .record_errors
+        .first()
+        .and_then(|error| error.batch_index_error_message.as_ref());
     let first = first.map(|message| message.to_string()).unwrap_or_default();
     (answer.error_code, answer.log_start_offset, places, first)
 }
@@ -168,7 +260,8 @@ fn set_config(bench: &mut Bench, name: &str, value: &str) {
         .with_resource_name(text("orders"))
         .with_configs(vec![config]);
     let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-    let Response::IncrementalAlterConfigs(response) = bench.ask(BrokerId(1), 1, request.into()) else {
+    let Response::IncrementalAlterConfigs(response) = bench.ask(BrokerId(1), 1, request.into())
+    else {
         panic!()
     };
     assert_eq!(response.responses[0].error_code, 0);
@@ -192,18 +285,31 @@ fn the_response_names_the_records_that_the_topic_refuses() {
     let message = "Compacted topic cannot accept message without key in topic partition orders-0";
     assert_eq!(
         blamed(&mut bench, leader, keyless),
-        (ErrorCode::InvalidRecord.code(), 0, vec![1, 3], message.to_owned())
+        (
+            ErrorCode::InvalidRecord.code(),
+            0,
+            vec![1, 3],
+            message.to_owned()
+        )
     );
     let (old, ahead) = (now - 70_000, now + 40_000);
     let untimely = batch(&[(Some("a"), old), (Some("b"), now), (Some("c"), ahead)]);
     let (code, _, places, message) = blamed(&mut bench, leader, untimely);
-    assert_eq!((code, places), (ErrorCode::InvalidTimestamp.code(), vec![0, 2]));
-    assert!(message.starts_with(&format!("Timestamp {old} of message with offset 0 is out of range.")));
+    assert_eq!(
+        (code, places),
+        (ErrorCode::InvalidTimestamp.code(), vec![0, 2])
+    );
+    assert!(message.starts_with(&format!(
+        "Timestamp {old} of message with offset 0 is out of range."
+    )));
     // What is no batch does not come as far as the log.
     let (code, log_start, ..) = blamed(&mut bench, leader, Bytes::new());
     assert_eq!((code, log_start), (ErrorCode::InvalidRecord.code(), -1));
     let right = batch(&[(Some("a"), now), (Some("b"), now)]);
-    assert_eq!(blamed(&mut bench, leader, right), (0, 0, vec![], String::new()));
+    assert_eq!(
+        blamed(&mut bench, leader, right),
+        (0, 0, vec![], String::new())
+    );
 }
 
 #[test]
@@ -213,5 +319,8 @@ fn a_batch_marked_as_log_append_time_is_accepted_or_refused_as_in_kafka() {
     sealed(&mut batch, 21, 8i16.to_be_bytes());
     assert_eq!(produce(&mut bench, leader, batch.clone().into()), (0, 0));
     set_config(&mut bench, "message.timestamp.type", "LogAppendTime");
-    assert_eq!(produce(&mut bench, leader, batch.into()), (ErrorCode::InvalidTimestamp.code(), -1));
+    assert_eq!(
+        produce(&mut bench, leader, batch.into()),
+        (ErrorCode::InvalidTimestamp.code(), -1)
+    );
 }

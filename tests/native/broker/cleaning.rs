@@ -38,9 +38,17 @@ fn cluster(seed: u64, configs: &[(&str, &str)]) -> Bench {
         .with_num_partitions(1)
         .with_replication_factor(3)
         .with_configs(configs.collect());
-    let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(5000);
-    let Response::CreateTopics(response) = bench.ask(BrokerId(1), 7, request.into()) else { panic!() };
-    assert_eq!(response.topics[0].error_code, 0, "{:?}", response.topics[0].error_message);
+    let request = CreateTopicsRequest::default()
+        .with_topics(vec![topic])
+        .with_timeout_ms(5000);
+    let Response::CreateTopics(response) = bench.ask(BrokerId(1), 7, request.into()) else {
+        panic!()
+    };
+    assert_eq!(
+        response.topics[0].error_code, 0,
+        "{:?}",
+        response.topics[0].error_message
+    );
     bench.settled(TOPIC, 1, 3);
     bench
 }
@@ -54,7 +62,8 @@ fn alter(bench: &mut Bench, config: &str, value: &str) -> i16 {
         .with_resource_name(text(TOPIC))
         .with_configs(vec![config]);
     let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-    let Response::IncrementalAlterConfigs(response) = bench.ask(BrokerId(2), 1, request.into()) else {
+    let Response::IncrementalAlterConfigs(response) = bench.ask(BrokerId(2), 1, request.into())
+    else {
         panic!()
     };
     response.responses[0].error_code
@@ -68,11 +77,17 @@ fn produce(bench: &mut Bench, records: &[(Option<&str>, Option<&str>)]) -> i16 {
         builder.push(now, key.map(str::as_bytes), value.map(str::as_bytes), &[]);
     }
     let data = produce_request::PartitionProduceData::default().with_records(Some(builder.build()));
-    let topic =
-        produce_request::TopicProduceData::default().with_name(name(TOPIC)).with_partition_data(vec![data]);
-    let request = ProduceRequest::default().with_acks(-1).with_timeout_ms(5000).with_topic_data(vec![topic]);
+    let topic = produce_request::TopicProduceData::default()
+        .with_name(name(TOPIC))
+        .with_partition_data(vec![data]);
+    let request = ProduceRequest::default()
+        .with_acks(-1)
+        .with_timeout_ms(5000)
+        .with_topic_data(vec![topic]);
     let leader = bench.leader(TOPIC, 0);
-    let Response::Produce(response) = bench.ask(leader, 9, request.into()) else { panic!() };
+    let Response::Produce(response) = bench.ask(leader, 9, request.into()) else {
+        panic!()
+    };
     response.responses[0].partition_responses[0].error_code
 }
 
@@ -82,25 +97,39 @@ fn records_from(bench: &mut Bench, offset: i64) -> Result<Vec<Record>, i16> {
     let mut found: Vec<Record> = Vec::new();
     let mut next = offset;
     loop {
-        let asked =
-            fetch_request::FetchPartition::default().with_fetch_offset(next).with_partition_max_bytes(2000);
-        let topic = fetch_request::FetchTopic::default().with_topic(name(TOPIC)).with_partitions(vec![asked]);
-        let request =
-            FetchRequest::default().with_max_wait_ms(1).with_max_bytes(2000).with_topics(vec![topic]);
-        let Response::Fetch(response) = bench.ask(leader, 11, request.into()) else { panic!() };
+        let asked = fetch_request::FetchPartition::default()
+            .with_fetch_offset(next)
+            .with_partition_max_bytes(2000);
+        let topic = fetch_request::FetchTopic::default()
+            .with_topic(name(TOPIC))
+            .with_partitions(vec![asked]);
+        let request = FetchRequest::default()
+            .with_max_wait_ms(1)
+            .with_max_bytes(2000)
+            .with_topics(vec![topic]);
+        let Response::Fetch(response) = bench.ask(leader, 11, request.into()) else {
+            panic!()
+        };
         let answer = &response.responses[0].partitions[0];
         if answer.error_code != 0 {
             return Err(answer.error_code);
         }
         let bytes: Bytes = answer.records.clone().unwrap_or_default();
         if bytes.is_empty() {
-            assert_eq!(next, answer.high_watermark, "reading stopped before the end");
+            assert_eq!(
+                next, answer.high_watermark,
+                "reading stopped before the end"
+            );
             return Ok(found);
         }
         for entry in batch::batches(&bytes) {
             let Ok((header, range)) = entry else { break };
             let records = decode_records(&bytes.slice(range)).unwrap();
-            found.extend(records.into_iter().filter(|record| record.offset.0 >= offset));
+            found.extend(
+                records
+                    .into_iter()
+                    .filter(|record| record.offset.0 >= offset),
+            );
             next = header.next_offset().0;
         }
     }
@@ -109,7 +138,9 @@ fn records_from(bench: &mut Bench, offset: i64) -> Result<Vec<Record>, i16> {
 fn log_starts(bench: &Bench) -> Vec<i64> {
     let mut starts = BTreeMap::new();
     for (_, broker, event) in bench.world.events() {
-        if let ClusterEvent::PartitionProgress { topic, log_start, .. } = event
+        if let ClusterEvent::PartitionProgress {
+            topic, log_start, ..
+        } = event
             && topic.as_str() == TOPIC
         {
             starts.insert(*broker, log_start.0);
@@ -120,14 +151,27 @@ fn log_starts(bench: &Bench) -> Vec<i64> {
 
 fn stored(bench: &mut Bench) -> Vec<usize> {
     let ids = bench.world.ids();
-    ids.into_iter().map(|id| bench.world.storage_mut(id).unwrap().size_bytes()).collect()
+    ids.into_iter()
+        .map(|id| bench.world.storage_mut(id).unwrap().size_bytes())
+        .collect()
 }
 
 /// The id of the log of the topic's partition.
 fn partition_log(bench: &Bench) -> LogId {
-    let broker = bench.world.ids().into_iter().find_map(|id| bench.world.broker(id)).unwrap();
-    let (topic_id, _) = broker.image().topic_named(&tabmq::types::TopicName::from(TOPIC)).unwrap();
-    LogId { topic_id, partition: PartitionIndex(0) }
+    let broker = bench
+        .world
+        .ids()
+        .into_iter()
+        .find_map(|id| bench.world.broker(id))
+        .unwrap();
+    let (topic_id, _) = broker
+        .image()
+        .topic_named(&tabmq::types::TopicName::from(TOPIC))
+        .unwrap();
+    LogId {
+        topic_id,
+        partition: PartitionIndex(0),
+    }
 }
 
 fn fill(bench: &mut Bench, batches: usize) {
@@ -146,13 +190,22 @@ fn every_replica_deletes_segments_older_than_retention_ms_and_frees_the_storage(
     let full = stored(&mut bench);
     bench.world.run_for(Duration::from_secs(30));
     let starts = log_starts(&bench);
-    assert!(starts.iter().all(|start| (16..=20).contains(start)), "{starts:?}");
+    assert!(
+        starts.iter().all(|start| (16..=20).contains(start)),
+        "{starts:?}"
+    );
     for (before, after) in full.iter().zip(stored(&mut bench)) {
         assert!(after + 16 * 400 < *before, "{before} bytes became {after}");
     }
-    assert_eq!(records_from(&mut bench, 0), Err(ErrorCode::OffsetOutOfRange.code()));
+    assert_eq!(
+        records_from(&mut bench, 0),
+        Err(ErrorCode::OffsetOutOfRange.code())
+    );
     let start = starts[0];
-    assert_eq!(records_from(&mut bench, start).unwrap().len() as i64, 30 - start);
+    assert_eq!(
+        records_from(&mut bench, start).unwrap().len() as i64,
+        30 - start
+    );
     // In time the last segment is closed and deleted, too. New records get the next offsets.
     bench.world.run_for(Duration::from_secs(60));
     assert_eq!(log_starts(&bench), [30, 30, 30]);
@@ -161,7 +214,8 @@ fn every_replica_deletes_segments_older_than_retention_ms_and_frees_the_storage(
 }
 
 #[test]
-fn the_oldest_segments_of_a_log_larger_than_retention_bytes_are_deleted_also_when_it_is_set_later() {
+fn the_oldest_segments_of_a_log_larger_than_retention_bytes_are_deleted_also_when_it_is_set_later()
+{
     let mut bench = cluster(2, &[("segment.bytes", "2000")]);
     fill(&mut bench, 30);
     bench.world.run_for(Duration::from_secs(20));
@@ -169,12 +223,26 @@ fn the_oldest_segments_of_a_log_larger_than_retention_bytes_are_deleted_also_whe
     assert_eq!(alter(&mut bench, "retention.bytes", "5000"), 0);
     bench.world.run_for(Duration::from_secs(10));
     let starts = log_starts(&bench);
-    assert!(starts.iter().all(|start| *start > 10 && *start == starts[0]), "{starts:?}");
+    assert!(
+        starts
+            .iter()
+            .all(|start| *start > 10 && *start == starts[0]),
+        "{starts:?}"
+    );
     let kept = records_from(&mut bench, starts[0]).unwrap().len() as i64;
     assert_eq!(kept, 30 - starts[0]);
-    assert!(kept * 400 >= 5000 - 400, "no less than retention.bytes is kept: {kept} records");
+    assert!(
+        kept * 400 >= 5000 - 400,
+        "no less than retention.bytes is kept: {kept} records"
+    );
     let said = bench.world.events().iter().any(|(_, _, event)| {
-        matches!(event, ClusterEvent::SegmentsDeleted { reason: "retention.bytes", .. })
+        matches!(
+            event,
+            ClusterEvent::SegmentsDeleted {
+                reason: "retention.bytes",
+                ..
+            }
+        )
     });
     assert!(said);
     // `retention.bytes=0` deletes everything, even the active segment.
@@ -188,26 +256,46 @@ fn deleted_records_stay_deleted_after_crashes_and_restarts() {
     let mut bench = cluster(3, &[("segment.bytes", "2000")]);
     fill(&mut bench, 30);
     let delete = |bench: &mut Bench, offset: i64| {
-        let partition = delete_records_request::DeleteRecordsPartition::default().with_offset(offset);
+        let partition =
+            delete_records_request::DeleteRecordsPartition::default().with_offset(offset);
         let topic = delete_records_request::DeleteRecordsTopic::default()
             .with_name(name(TOPIC))
             .with_partitions(vec![partition]);
-        let request = DeleteRecordsRequest::default().with_topics(vec![topic]).with_timeout_ms(5000);
+        let request = DeleteRecordsRequest::default()
+            .with_topics(vec![topic])
+            .with_timeout_ms(5000);
         let leader = bench.leader(TOPIC, 0);
-        let Response::DeleteRecords(response) = bench.ask(leader, 2, request.into()) else { panic!() };
+        let Response::DeleteRecords(response) = bench.ask(leader, 2, request.into()) else {
+            panic!()
+        };
         let answer = &response.topics[0].partitions[0];
         (answer.error_code, answer.low_watermark)
     };
-    assert_eq!(delete(&mut bench, 31), (ErrorCode::OffsetOutOfRange.code(), -1));
+    assert_eq!(
+        delete(&mut bench, 31),
+        (ErrorCode::OffsetOutOfRange.code(), -1)
+    );
     assert_eq!(delete(&mut bench, 17), (0, 17));
-    assert_eq!(log_starts(&bench), [17, 17, 17], "the answer waited for the followers");
+    assert_eq!(
+        log_starts(&bench),
+        [17, 17, 17],
+        "the answer waited for the followers"
+    );
     let leader = bench.leader(TOPIC, 0);
     bench.world.crash(leader);
-    bench.world.run_until(Duration::from_secs(10), "another leads", |world| {
-        let survivor = world.ids().into_iter().find(|id| *id != leader).unwrap();
-        world.broker(survivor).and_then(|b| support::leader_in(b, TOPIC, 0)).is_some_and(|id| id != leader)
-    });
-    assert_eq!(records_from(&mut bench, 16), Err(ErrorCode::OffsetOutOfRange.code()));
+    bench
+        .world
+        .run_until(Duration::from_secs(10), "another leads", |world| {
+            let survivor = world.ids().into_iter().find(|id| *id != leader).unwrap();
+            world
+                .broker(survivor)
+                .and_then(|b| support::leader_in(b, TOPIC, 0))
+                .is_some_and(|id| id != leader)
+        });
+    assert_eq!(
+        records_from(&mut bench, 16),
+        Err(ErrorCode::OffsetOutOfRange.code())
+    );
     assert_eq!(records_from(&mut bench, 17).unwrap().len(), 13);
     for id in bench.world.ids() {
         bench.world.crash(id);
@@ -218,12 +306,18 @@ fn deleted_records_stay_deleted_after_crashes_and_restarts() {
     bench.ready();
     bench.settled(TOPIC, 1, 3);
     assert_eq!(records_from(&mut bench, 17).unwrap().len(), 13);
-    assert_eq!(records_from(&mut bench, 16), Err(ErrorCode::OffsetOutOfRange.code()));
+    assert_eq!(
+        records_from(&mut bench, 16),
+        Err(ErrorCode::OffsetOutOfRange.code())
+    );
     assert_eq!(delete(&mut bench, -1), (0, 30));
     assert_eq!(records_from(&mut bench, 30).unwrap(), []);
     assert_eq!(alter(&mut bench, "cleanup.policy", "compact"), 0);
     bench.world.run_for(Duration::from_secs(1));
-    assert_eq!(delete(&mut bench, -1), (ErrorCode::PolicyViolation.code(), -1));
+    assert_eq!(
+        delete(&mut bench, -1),
+        (ErrorCode::PolicyViolation.code(), -1)
+    );
 }
 
 #[test]
@@ -247,15 +341,21 @@ fn a_deleted_topic_frees_the_storage_despite_pending_writes_storage_failures_and
             }
             _ => bench.world.crash(away),
         }
-        let request =
-            DeleteTopicsRequest::default().with_topic_names(vec![name(TOPIC)]).with_timeout_ms(5000);
+        let request = DeleteTopicsRequest::default()
+            .with_topic_names(vec![name(TOPIC)])
+            .with_timeout_ms(5000);
         let controller = BrokerId(away.0 % 3 + 1);
-        let Response::DeleteTopics(response) = bench.ask(controller, 5, request.into()) else { panic!() };
+        let Response::DeleteTopics(response) = bench.ask(controller, 5, request.into()) else {
+            panic!()
+        };
         assert_eq!(response.responses[0].error_code, 0);
         bench.world.run_for(Duration::from_secs(2));
         match case {
             "storage refuses" => {
-                assert!(stored(&mut bench).iter().all(|bytes| *bytes > 20_000), "nothing is deleted yet");
+                assert!(
+                    stored(&mut bench).iter().all(|bytes| *bytes > 20_000),
+                    "nothing is deleted yet"
+                );
                 for id in bench.world.ids() {
                     bench.world.storage_mut(id).unwrap().refuse_deletions(false);
                 }
@@ -266,7 +366,10 @@ fn a_deleted_topic_frees_the_storage_despite_pending_writes_storage_failures_and
         bench.world.run_for(Duration::from_secs(5));
         for (before, after) in before.iter().zip(stored(&mut bench)) {
             // Allows for the growth of the metadata log.
-            assert!(after < before + 6000, "{case}: {before} bytes became {after}");
+            assert!(
+                after < before + 6000,
+                "{case}: {before} bytes became {after}"
+            );
         }
     }
 }
@@ -287,15 +390,21 @@ fn table(records: &[Record]) -> (BTreeMap<String, String>, usize) {
 fn upsert(bench: &mut Bench, round: usize, keys: usize) {
     let value = format!("{round}-{}", "x".repeat(100));
     for key in 0..keys {
-        assert_eq!(produce(bench, &[(Some(&format!("key-{key}")), Some(&value))]), 0);
+        assert_eq!(
+            produce(bench, &[(Some(&format!("key-{key}")), Some(&value))]),
+            0
+        );
     }
 }
 
 #[test]
 fn compaction_keeps_the_latest_record_of_each_key_with_its_offset_on_every_replica() {
     for seed in 0..5 {
-        let configs =
-            [("cleanup.policy", "compact"), ("segment.bytes", "2000"), ("min.cleanable.dirty.ratio", "0.1")];
+        let configs = [
+            ("cleanup.policy", "compact"),
+            ("segment.bytes", "2000"),
+            ("min.cleanable.dirty.ratio", "0.1"),
+        ];
         let mut bench = cluster(seed, &configs);
         for round in 0..12 {
             upsert(&mut bench, round, 10);
@@ -308,11 +417,18 @@ fn compaction_keeps_the_latest_record_of_each_key_with_its_offset_on_every_repli
         let (found, left) = table(&after);
         assert_eq!(found, expected);
         assert!(left < 35, "{left} of 120 records are left");
-        assert!(after.iter().all(|record| before.contains(record)), "offsets and contents are as they were");
+        assert!(
+            after.iter().all(|record| before.contains(record)),
+            "offsets and contents are as they were"
+        );
         // A consumer at a deleted offset continues with the next record.
         assert_eq!(
             records_from(&mut bench, 50).unwrap(),
-            after.iter().filter(|r| r.offset.0 >= 50).cloned().collect::<Vec<_>>()
+            after
+                .iter()
+                .filter(|r| r.offset.0 >= 50)
+                .cloned()
+                .collect::<Vec<_>>()
         );
         let compacted: Vec<BrokerId> = bench
             .world
@@ -321,7 +437,10 @@ fn compaction_keeps_the_latest_record_of_each_key_with_its_offset_on_every_repli
             .filter(|(_, _, event)| matches!(event, ClusterEvent::LogCompacted { topic, .. } if topic.as_str() == TOPIC))
             .map(|(_, broker, _)| *broker)
             .collect();
-        assert!(bench.world.ids().iter().all(|id| compacted.contains(id)), "{compacted:?}");
+        assert!(
+            bench.world.ids().iter().all(|id| compacted.contains(id)),
+            "{compacted:?}"
+        );
         for bytes in stored(&mut bench) {
             assert!(bytes < 12_000, "{bytes} bytes are stored");
         }
@@ -338,15 +457,26 @@ fn compaction_keeps_the_latest_record_of_each_key_with_its_offset_on_every_repli
         let leader = bench.leader(TOPIC, 0);
         bench.world.crash(leader);
         let log = partition_log(&bench);
-        assert_eq!(bench.world.storage_mut(leader).unwrap().execute(IoOp::DeleteLog { log }), IoResult::Done);
+        assert_eq!(
+            bench
+                .world
+                .storage_mut(leader)
+                .unwrap()
+                .execute(IoOp::DeleteLog { log }),
+            IoResult::Done
+        );
         let another_leads = |bench: &mut Bench, gone: BrokerId| {
-            bench.world.run_until(Duration::from_secs(20), "another leads", |world| {
-                let mut others = world.ids().into_iter().filter(|id| *id != gone);
-                others.all(|id| {
-                    let leader = world.broker(id).and_then(|b| support::leader_in(b, TOPIC, 0));
-                    leader.is_some_and(|id| id != gone)
-                })
-            });
+            bench
+                .world
+                .run_until(Duration::from_secs(20), "another leads", |world| {
+                    let mut others = world.ids().into_iter().filter(|id| *id != gone);
+                    others.all(|id| {
+                        let leader = world
+                            .broker(id)
+                            .and_then(|b| support::leader_in(b, TOPIC, 0));
+                        leader.is_some_and(|id| id != gone)
+                    })
+                });
         };
         another_leads(&mut bench, leader);
         assert_eq!(table(&records_from(&mut bench, 0).unwrap()).0, expected);
@@ -371,15 +501,26 @@ fn compaction_told(bench: &Bench, broker: BrokerId) -> Vec<ClusterEvent> {
             if topic.as_str() == TOPIC)
     };
     let events = bench.world.events().iter();
-    events.filter(|(_, by, _)| *by == broker).map(|(_, _, event)| event).filter(is_of_it).cloned().collect()
+    events
+        .filter(|(_, by, _)| *by == broker)
+        .map(|(_, _, event)| event)
+        .filter(is_of_it)
+        .cloned()
+        .collect()
 }
 
 #[test]
 fn compaction_reports_its_progress_and_stops_early_when_the_configs_no_longer_call_for_it() {
-    let never = [("min.cleanable.dirty.ratio", "1"), ("cleanup.policy", "delete")];
+    let never = [
+        ("min.cleanable.dirty.ratio", "1"),
+        ("cleanup.policy", "delete"),
+    ];
     for (config, value) in never {
-        let configs =
-            [("cleanup.policy", "compact"), ("segment.bytes", "2000"), ("min.cleanable.dirty.ratio", "1")];
+        let configs = [
+            ("cleanup.policy", "compact"),
+            ("segment.bytes", "2000"),
+            ("min.cleanable.dirty.ratio", "1"),
+        ];
         let mut bench = cluster(7, &configs);
         for round in 0..12 {
             upsert(&mut bench, round, 10);
@@ -387,60 +528,100 @@ fn compaction_reports_its_progress_and_stops_early_when_the_configs_no_longer_ca
         let expected = table(&records_from(&mut bench, 0).unwrap()).0;
         let ids = bench.world.ids();
         bench.world.run_for(Duration::from_secs(20));
-        assert!(ids.iter().all(|id| compaction_told(&bench, *id).is_empty()), "a ratio of 1 begins none");
+        assert!(
+            ids.iter().all(|id| compaction_told(&bench, *id).is_empty()),
+            "a ratio of 1 begins none"
+        );
 
         for id in &ids {
             bench.world.slow_storage(*id, Duration::from_millis(400));
         }
         assert_eq!(alter(&mut bench, "min.cleanable.dirty.ratio", "0.1"), 0);
         let halfway = |event: &ClusterEvent| matches!(event, ClusterEvent::LogCompacting { permille, .. } if *permille > 400);
-        bench.world.run_until(Duration::from_secs(60), "a compaction is half-way", |world| {
-            world.events().iter().any(|(_, _, event)| halfway(event))
-        });
+        bench.world.run_until(
+            Duration::from_secs(60),
+            "a compaction is half-way",
+            |world| world.events().iter().any(|(_, _, event)| halfway(event)),
+        );
         assert_eq!(alter(&mut bench, config, value), 0);
-        bench.world.run_until(Duration::from_secs(30), "every compaction has ended", |world| {
-            let ended = |id: &BrokerId| {
-                let last = world.events().iter().rev().find_map(|(_, by, event)| match event {
-                    ClusterEvent::LogCompacting { .. } if by == id => Some(false),
-                    ClusterEvent::LogCompacted { .. } | ClusterEvent::LogCompactionStopped { .. }
-                        if by == id =>
-                    {
-                        Some(true)
-                    }
-                    _ => None,
-                });
-                last.unwrap_or(true)
-            };
-            ids.iter().all(ended)
-        });
+        bench.world.run_until(
+            Duration::from_secs(30),
+            "every compaction has ended",
+            |world| {
+                let ended = |id: &BrokerId| {
+                    let last = world
+                        .events()
+                        .iter()
+                        .rev()
+                        .find_map(|(_, by, event)| match event {
+                            ClusterEvent::LogCompacting { .. } if by == id => Some(false),
+                            ClusterEvent::LogCompacted { .. }
+                            | ClusterEvent::LogCompactionStopped { .. }
+                                if by == id =>
+                            {
+                                Some(true)
+                            }
+                            _ => None,
+                        });
+                    last.unwrap_or(true)
+                };
+                ids.iter().all(ended)
+            },
+        );
         let stopped: Vec<BrokerId> = ids
             .iter()
             .copied()
             .filter(|id| {
-                matches!(compaction_told(&bench, *id).last(), Some(ClusterEvent::LogCompactionStopped { .. }))
+                matches!(
+                    compaction_told(&bench, *id).last(),
+                    Some(ClusterEvent::LogCompactionStopped { .. })
+                )
             })
             .collect();
         assert!(!stopped.is_empty(), "{config}: none was stopped");
-        let told: Vec<usize> = ids.iter().map(|id| compaction_told(&bench, *id).len()).collect();
+        let told: Vec<usize> = ids
+            .iter()
+            .map(|id| compaction_told(&bench, *id).len())
+            .collect();
         bench.world.run_for(Duration::from_secs(60));
-        let later: Vec<usize> = ids.iter().map(|id| compaction_told(&bench, *id).len()).collect();
+        let later: Vec<usize> = ids
+            .iter()
+            .map(|id| compaction_told(&bench, *id).len())
+            .collect();
         assert_eq!(later, told, "{config}: none begins again");
         assert_eq!(table(&records_from(&mut bench, 0).unwrap()).0, expected);
 
         assert_eq!(alter(&mut bench, "cleanup.policy", "compact"), 0);
         assert_eq!(alter(&mut bench, "min.cleanable.dirty.ratio", "0.1"), 0);
-        for (id, before) in ids.iter().copied().zip(told).filter(|(id, _)| stopped.contains(id)) {
-            let compacted = |event: &ClusterEvent| matches!(event, ClusterEvent::LogCompacted { .. });
-            bench.world.run_until(Duration::from_secs(120), "it is compacted after all", |world| {
-                let of_it = world.events().iter().filter(|(_, by, _)| *by == id).map(|(_, _, event)| event);
-                of_it.filter(|event| compacted(event)).count() > 0
-            });
+        for (id, before) in ids
+            .iter()
+            .copied()
+            .zip(told)
+            .filter(|(id, _)| stopped.contains(id))
+        {
+            let compacted =
+                |event: &ClusterEvent| matches!(event, ClusterEvent::LogCompacted { .. });
+            bench.world.run_until(
+                Duration::from_secs(120),
+                "it is compacted after all",
+                |world| {
+                    let of_it = world
+                        .events()
+                        .iter()
+                        .filter(|(_, by, _)| *by == id)
+                        .map(|(_, _, event)| event);
+                    of_it.filter(|event| compacted(event)).count() > 0
+                },
+            );
             let events = compaction_told(&bench, id).split_off(before);
             let mut last = None;
             for event in &events {
                 match event {
                     ClusterEvent::LogCompacting { permille, .. } => {
-                        assert!(*permille < 1000 && last.is_none_or(|last| *permille > last), "{events:?}");
+                        assert!(
+                            *permille < 1000 && last.is_none_or(|last| *permille > last),
+                            "{events:?}"
+                        );
                         last = Some(*permille);
                     }
                     _ => assert!(compacted(event) && last.take().is_some(), "{events:?}"),
@@ -470,11 +651,20 @@ fn a_tombstone_deletes_its_key_and_is_deleted_after_delete_retention_ms() {
         }
     }
     bench.world.run_for(Duration::from_secs(10));
-    let has_tombstone =
-        |records: &[Record]| records.iter().any(|r| r.offset.0 == tombstone && r.value.is_none());
+    let has_tombstone = |records: &[Record]| {
+        records
+            .iter()
+            .any(|r| r.offset.0 == tombstone && r.value.is_none())
+    };
     let records = records_from(&mut bench, 0).unwrap();
-    assert!(has_tombstone(&records), "every consumer has to see it first");
-    assert!(!records.iter().any(|record| record.offset.0 == 3), "its key's value is gone");
+    assert!(
+        has_tombstone(&records),
+        "every consumer has to see it first"
+    );
+    assert!(
+        !records.iter().any(|record| record.offset.0 == 3),
+        "its key's value is gone"
+    );
     // Compaction begins only when there are new records.
     bench.world.run_for(Duration::from_secs(30));
     for round in 4..8 {
@@ -485,7 +675,10 @@ fn a_tombstone_deletes_its_key_and_is_deleted_after_delete_retention_ms() {
     }
     bench.world.run_for(Duration::from_secs(10));
     assert!(!has_tombstone(&records_from(&mut bench, 0).unwrap()));
-    assert_eq!(produce(&mut bench, &[(None, Some("no key"))]), ErrorCode::InvalidRecord.code());
+    assert_eq!(
+        produce(&mut bench, &[(None, Some("no key"))]),
+        ErrorCode::InvalidRecord.code()
+    );
 }
 
 #[test]
@@ -500,18 +693,30 @@ fn a_tombstone_stays_until_a_replica_that_was_away_has_it() {
     let clean_twice = |bench: &mut Bench| {
         for _ in 0..2 {
             for _ in 0..3 {
-                assert_eq!(produce(bench, &[(Some("other"), Some(&"x".repeat(1000)))]), 0);
+                assert_eq!(
+                    produce(bench, &[(Some("other"), Some(&"x".repeat(1000)))]),
+                    0
+                );
             }
             bench.world.run_for(Duration::from_secs(5));
         }
     };
     let of_key = |bench: &mut Bench| {
         let records = records_from(bench, 0).unwrap().into_iter();
-        Vec::from_iter(records.filter(|it| it.key.as_deref() == Some(b"key")).map(|it| it.value))
+        Vec::from_iter(
+            records
+                .filter(|it| it.key.as_deref() == Some(b"key"))
+                .map(|it| it.value),
+        )
     };
     assert_eq!(produce(&mut bench, &[(Some("key"), Some("deleted"))]), 0);
     let leader = bench.leader(TOPIC, 0);
-    let away = bench.world.ids().into_iter().find(|id| *id != leader).unwrap();
+    let away = bench
+        .world
+        .ids()
+        .into_iter()
+        .find(|id| *id != leader)
+        .unwrap();
     bench.world.crash(away);
     bench.settled(TOPIC, 1, 2);
     assert_eq!(produce(&mut bench, &[(Some("key"), None)]), 0);
@@ -540,7 +745,11 @@ fn young_records_are_not_compacted_and_old_ones_are_whatever_the_dirty_ratio() {
     bench.world.run_for(Duration::from_secs(50));
     assert_eq!(records_from(&mut bench, 0).unwrap().len(), 120);
     bench.world.run_for(Duration::from_secs(30));
-    assert_eq!(records_from(&mut bench, 0).unwrap().len(), 120, "the ratio is never above 1");
+    assert_eq!(
+        records_from(&mut bench, 0).unwrap().len(),
+        120,
+        "the ratio is never above 1"
+    );
     bench.world.run_for(Duration::from_secs(60));
     let left = records_from(&mut bench, 0).unwrap().len();
     assert!(left < 35, "{left} of 120 records are left");
@@ -561,17 +770,37 @@ fn with_compact_and_delete_the_latest_record_of_each_key_is_kept_until_it_is_too
     let latest = table(&records_from(&mut bench, 0).unwrap()).0;
     bench.world.run_for(Duration::from_secs(60));
     let compacted = records_from(&mut bench, 0).unwrap();
-    assert_eq!(table(&compacted).0, latest, "compaction took the last value of a key");
-    assert!(compacted.len() < 40, "{} of 120 records are left", compacted.len());
-    assert_eq!(log_starts(&bench), [0, 0, 0], "nothing is old enough to be deleted");
+    assert_eq!(
+        table(&compacted).0,
+        latest,
+        "compaction took the last value of a key"
+    );
+    assert!(
+        compacted.len() < 40,
+        "{} of 120 records are left",
+        compacted.len()
+    );
+    assert_eq!(
+        log_starts(&bench),
+        [0, 0, 0],
+        "nothing is old enough to be deleted"
+    );
 
     // When the compacted segments are too old, every replica deletes them.
     bench.world.run_for(Duration::from_secs(300));
     assert_eq!(produce(&mut bench, &[(Some("new"), Some("value"))]), 0);
     bench.world.run_for(Duration::from_secs(60));
     let starts = log_starts(&bench);
-    assert!(starts.iter().all(|start| *start > 100 && *start == starts[0]), "{starts:?}");
-    assert_eq!(records_from(&mut bench, 0), Err(ErrorCode::OffsetOutOfRange.code()));
+    assert!(
+        starts
+            .iter()
+            .all(|start| *start > 100 && *start == starts[0]),
+        "{starts:?}"
+    );
+    assert_eq!(
+        records_from(&mut bench, 0),
+        Err(ErrorCode::OffsetOutOfRange.code())
+    );
     let left = table(&records_from(&mut bench, starts[0]).unwrap()).0;
     assert_eq!(left.get("new").map(String::as_str), Some("value"));
 }
@@ -594,12 +823,16 @@ fn the_offsets_topic_is_compacted_and_keeps_the_committed_offsets() {
             .with_group_id(GroupId(text("readers")))
             .with_generation_id_or_member_epoch(-1)
             .with_topics(vec![topic]);
-        let Response::OffsetCommit(response) = bench.ask(broker, 8, request.into()) else { panic!() };
+        let Response::OffsetCommit(response) = bench.ask(broker, 8, request.into()) else {
+            panic!()
+        };
         response.topics[0].partitions[0].error_code
     };
     let coordinator = loop {
         let request = FindCoordinatorRequest::default().with_key(text("readers"));
-        let Response::FindCoordinator(response) = bench.ask(BrokerId(1), 2, request.into()) else { panic!() };
+        let Response::FindCoordinator(response) = bench.ask(BrokerId(1), 2, request.into()) else {
+            panic!()
+        };
         let id = BrokerId(response.node_id.0);
         if response.error_code == 0 && commit(&mut bench, id, 0) == 0 {
             break id;
@@ -612,7 +845,10 @@ fn the_offsets_topic_is_compacted_and_keeps_the_committed_offsets() {
     }
     bench.world.run_for(Duration::from_secs(10));
     for bytes in stored(&mut bench) {
-        assert!(bytes < 5_000_000, "{bytes} bytes are stored of 10,000,000 written");
+        assert!(
+            bytes < 5_000_000,
+            "{bytes} bytes are stored of 10,000,000 written"
+        );
     }
     for id in bench.world.ids() {
         bench.world.crash(id);
@@ -624,7 +860,9 @@ fn the_offsets_topic_is_compacted_and_keeps_the_committed_offsets() {
     bench.settled("__consumer_offsets", 4, 3);
     let found = loop {
         let request = FindCoordinatorRequest::default().with_key(text("readers"));
-        let Response::FindCoordinator(response) = bench.ask(BrokerId(1), 2, request.into()) else { panic!() };
+        let Response::FindCoordinator(response) = bench.ask(BrokerId(1), 2, request.into()) else {
+            panic!()
+        };
         let topic = offset_fetch_request::OffsetFetchRequestTopic::default()
             .with_name(name(TOPIC))
             .with_partition_indexes(vec![0]);
@@ -632,7 +870,9 @@ fn the_offsets_topic_is_compacted_and_keeps_the_committed_offsets() {
             .with_group_id(GroupId(text("readers")))
             .with_topics(Some(vec![topic]));
         let coordinator = BrokerId(response.node_id.0.max(1));
-        let Response::OffsetFetch(response) = bench.ask(coordinator, 7, request.into()) else { panic!() };
+        let Response::OffsetFetch(response) = bench.ask(coordinator, 7, request.into()) else {
+            panic!()
+        };
         if response.error_code == 0 {
             break response.topics[0].partitions[0].committed_offset;
         }

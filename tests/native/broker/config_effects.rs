@@ -2,7 +2,9 @@
 
 use crate::support::{self, Bench};
 use tabmq::event::ClusterEvent;
-use tabmq::protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
+use tabmq::protocol::messages::incremental_alter_configs_request::{
+    AlterConfigsResource, AlterableConfig,
+};
 use tabmq::protocol::messages::*;
 use tabmq::protocol::records::{BatchBuilder, BatchOptions};
 use tabmq::protocol::{Response, StrBytes};
@@ -24,46 +26,181 @@ type Config = (&'static str, &'static str);
 type Effect = (&'static str, &'static str, &'static str, fn(Config) -> u64);
 
 const EFFECTS: &[Effect] = &[
-    ("auto.leader.rebalance.enable", "true", "false", ms_until_preferred_leader),
+    (
+        "auto.leader.rebalance.enable",
+        "true",
+        "false",
+        ms_until_preferred_leader,
+    ),
     ("broker.heartbeat.interval.ms", "400", "10", idle_frames),
     ("broker.session.timeout.ms", "1000", "5000", ms_until_fenced),
-    ("controller.quorum.election.backoff.max.ms", "600000", "10", repeated_elections),
-    ("controller.quorum.election.timeout.ms", "3000", "100", frames_of_a_lonely_candidate),
-    ("controller.quorum.fetch.timeout.ms", "600", "8000", ms_until_next_controller),
-    ("controller.quorum.request.timeout.ms", "5000", "300", frames_to_a_silent_leader),
+    (
+        "controller.quorum.election.backoff.max.ms",
+        "600000",
+        "10",
+        repeated_elections,
+    ),
+    (
+        "controller.quorum.election.timeout.ms",
+        "3000",
+        "100",
+        frames_of_a_lonely_candidate,
+    ),
+    (
+        "controller.quorum.fetch.timeout.ms",
+        "600",
+        "8000",
+        ms_until_next_controller,
+    ),
+    (
+        "controller.quorum.request.timeout.ms",
+        "5000",
+        "300",
+        frames_to_a_silent_leader,
+    ),
     ("fetch.max.bytes", "1024", "100000", fetched_records),
-    ("leader.imbalance.check.interval.seconds", "1", "20", ms_until_preferred_leader),
+    (
+        "leader.imbalance.check.interval.seconds",
+        "1",
+        "20",
+        ms_until_preferred_leader,
+    ),
     ("broker.rack", "south", "north", brokers_in_the_north),
     ("group.initial.rebalance.delay.ms", "0", "3000", ms_to_join),
-    ("log.retention.check.interval.ms", "1000", "20000", ms_until_records_expire),
-    ("producer.id.expiration.ms", "1000", "86400000", known_producers),
+    (
+        "log.retention.check.interval.ms",
+        "1000",
+        "20000",
+        ms_until_records_expire,
+    ),
+    (
+        "producer.id.expiration.ms",
+        "1000",
+        "86400000",
+        known_producers,
+    ),
     ("segment.ms", "600000", "1000", rolled_segments),
     ("log.cleaner.backoff.ms", "600000", "1000", compactions),
-    ("log.cleaner.dedupe.buffer.size", "8388608", "65536", compactions),
+    (
+        "log.cleaner.dedupe.buffer.size",
+        "8388608",
+        "65536",
+        compactions,
+    ),
     ("log.cleaner.enable", "false", "true", compactions),
-    ("replica.fetch.max.bytes", "1000000", "1", frames_to_catch_up),
+    (
+        "replica.fetch.max.bytes",
+        "1000000",
+        "1",
+        frames_to_catch_up,
+    ),
     ("replica.fetch.min.bytes", "1", "100000", ms_to_produce),
-    ("replica.fetch.response.max.bytes", "1000000", "1", frames_to_catch_up),
+    (
+        "replica.fetch.response.max.bytes",
+        "1000000",
+        "1",
+        frames_to_catch_up,
+    ),
     ("replica.fetch.wait.max.ms", "500", "10", idle_frames),
-    ("request.timeout.ms", "1000", "5000", ms_until_forwarding_fails),
-    ("transaction.remove.expired.transaction.cleanup.interval.ms", "1000", "20000", ms_until_id_expires),
-    ("transactional.id.expiration.ms", "1000", "20000", ms_until_id_expires),
+    (
+        "request.timeout.ms",
+        "1000",
+        "5000",
+        ms_until_forwarding_fails,
+    ),
+    (
+        "transaction.remove.expired.transaction.cleanup.interval.ms",
+        "1000",
+        "20000",
+        ms_until_id_expires,
+    ),
+    (
+        "transactional.id.expiration.ms",
+        "1000",
+        "20000",
+        ms_until_id_expires,
+    ),
     ("flush.messages", "1", NEVER, records_lost_with_the_power),
     ("flush.ms", "1", NEVER, records_lost_with_the_power),
     ("group.consumer.max.size", "1", "2", admitted_members),
-    ("group.consumer.assignment.interval.ms", "0", "5000", ms_until_second_assignment),
-    ("consumer.assignment.interval.ms", "0", "5000", ms_until_second_assignment),
-    ("group.consumer.heartbeat.interval.ms", "500", "1000", heartbeat_interval),
-    ("consumer.heartbeat.interval.ms", "500", "1000", heartbeat_interval),
-    ("group.consumer.session.timeout.ms", "1000", "5000", ms_until_member_expires),
-    ("consumer.session.timeout.ms", "1000", "5000", ms_until_member_expires),
-    ("group.share.heartbeat.interval.ms", "5000", "10000", heartbeat_interval),
-    ("share.heartbeat.interval.ms", "5000", "10000", heartbeat_interval),
-    ("group.share.session.timeout.ms", "6000", "20000", ms_until_member_expires),
-    ("share.session.timeout.ms", "6000", "20000", ms_until_member_expires),
-    ("group.share.partition.max.record.locks", "100", "200", acquired_records),
-    ("share.partition.max.record.locks", "100", "200", acquired_records),
-    ("share.record.lock.duration.ms", "15000", "30000", lock_duration),
+    (
+        "group.consumer.assignment.interval.ms",
+        "0",
+        "5000",
+        ms_until_second_assignment,
+    ),
+    (
+        "consumer.assignment.interval.ms",
+        "0",
+        "5000",
+        ms_until_second_assignment,
+    ),
+    (
+        "group.consumer.heartbeat.interval.ms",
+        "500",
+        "1000",
+        heartbeat_interval,
+    ),
+    (
+        "consumer.heartbeat.interval.ms",
+        "500",
+        "1000",
+        heartbeat_interval,
+    ),
+    (
+        "group.consumer.session.timeout.ms",
+        "1000",
+        "5000",
+        ms_until_member_expires,
+    ),
+    (
+        "consumer.session.timeout.ms",
+        "1000",
+        "5000",
+        ms_until_member_expires,
+    ),
+    (
+        "group.share.heartbeat.interval.ms",
+        "5000",
+        "10000",
+        heartbeat_interval,
+    ),
+    (
+        "share.heartbeat.interval.ms",
+        "5000",
+        "10000",
+        heartbeat_interval,
+    ),
+    (
+        "group.share.session.timeout.ms",
+        "6000",
+        "20000",
+        ms_until_member_expires,
+    ),
+    (
+        "share.session.timeout.ms",
+        "6000",
+        "20000",
+        ms_until_member_expires,
+    ),
+    (
+        "group.share.partition.max.record.locks",
+        "100",
+        "200",
+        acquired_records,
+    ),
+    (
+        "share.partition.max.record.locks",
+        "100",
+        "200",
+        acquired_records,
+    ),
+    (
+        "share.record.lock.duration.ms",
+        "15000",
+        "30000",
+        lock_duration,
+    ),
 ];
 
 #[test]
@@ -94,11 +231,16 @@ fn resource_of(name: &str) -> Option<i8> {
 fn starting(seed: u64, brokers: i32, configs: &[Config]) -> Bench {
     let mut all = support::configs(brokers);
     for broker in &mut all {
-        for (name, value) in configs.iter().filter(|(name, _)| resource_of(name).is_none()) {
+        for (name, value) in configs
+            .iter()
+            .filter(|(name, _)| resource_of(name).is_none())
+        {
             broker.set(name, value).unwrap();
         }
     }
-    Bench { world: World::new(seed, support::START, all, Latencies::default()) }
+    Bench {
+        world: World::new(seed, support::START, all, Latencies::default()),
+    }
 }
 
 /// A running cluster with one partition on all brokers.
@@ -107,14 +249,19 @@ fn cluster(brokers: i32, configs: &[Config]) -> Bench {
     bench.ready();
     bench.create_topic_through(FIRST, NAME, 1, brokers as i16);
     for (name, value) in configs {
-        let Some(kind) = resource_of(name) else { continue };
-        let config = AlterableConfig::default().with_name(text(name)).with_value(Some(text(value)));
+        let Some(kind) = resource_of(name) else {
+            continue;
+        };
+        let config = AlterableConfig::default()
+            .with_name(text(name))
+            .with_value(Some(text(value)));
         let resource = AlterConfigsResource::default()
             .with_resource_type(kind)
             .with_resource_name(text(NAME))
             .with_configs(vec![config]);
         let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-        let Response::IncrementalAlterConfigs(response) = bench.ask(FIRST, 1, request.into()) else {
+        let Response::IncrementalAlterConfigs(response) = bench.ask(FIRST, 1, request.into())
+        else {
             panic!()
         };
         assert_eq!(response.responses[0].error_code, 0, "{name}");
@@ -135,12 +282,24 @@ fn ms_until(bench: &mut Bench, mut condition: impl FnMut(&mut Bench) -> bool) ->
 
 fn ms_until_event(bench: &mut Bench, is_it: fn(&ClusterEvent) -> bool) -> u64 {
     let known = bench.world.events().len();
-    ms_until(bench, |bench| bench.world.events()[known..].iter().any(|(_, _, event)| is_it(event)))
+    ms_until(bench, |bench| {
+        bench.world.events()[known..]
+            .iter()
+            .any(|(_, _, event)| is_it(event))
+    })
 }
 
 /// The frames that a broker sends in the next seconds.
 fn frames(bench: &mut Bench, id: BrokerId, seconds: u32) -> u64 {
-    let sent = |bench: &Bench| bench.world.broker(id).unwrap().metrics().meters.frames_out_per_sec;
+    let sent = |bench: &Bench| {
+        bench
+            .world
+            .broker(id)
+            .unwrap()
+            .metrics()
+            .meters
+            .frames_out_per_sec
+    };
     let before = sent(bench);
     bench.world.run_for(seconds * SECOND);
     sent(bench) - before
@@ -151,25 +310,46 @@ fn is_new_controller(event: &ClusterEvent) -> bool {
 }
 
 fn controller(bench: &Bench) -> BrokerId {
-    bench.world.events().iter().rfind(|(_, _, event)| is_new_controller(event)).unwrap().1
+    bench
+        .world
+        .events()
+        .iter()
+        .rfind(|(_, _, event)| is_new_controller(event))
+        .unwrap()
+        .1
 }
 
 /// A broker that leads neither the quorum nor the partition.
 fn follower(bench: &Bench) -> BrokerId {
     let leaders = [controller(bench), bench.leader(NAME, 0)];
-    bench.world.ids().into_iter().find(|id| !leaders.contains(id)).unwrap()
+    bench
+        .world
+        .ids()
+        .into_iter()
+        .find(|id| !leaders.contains(id))
+        .unwrap()
 }
 
 /// Pauses all brokers but one follower.
 fn isolate(bench: &mut Bench) -> BrokerId {
     let alone = follower(bench);
-    bench.world.ids().into_iter().filter(|id| *id != alone).for_each(|id| bench.world.pause(id));
+    bench
+        .world
+        .ids()
+        .into_iter()
+        .filter(|id| *id != alone)
+        .for_each(|id| bench.world.pause(id));
     alone
 }
 
 fn fill(bench: &mut Bench, records: usize, acks: i16) {
     for _ in 0..records {
-        assert_eq!(bench.try_produce(bench.leader(NAME, 0), NAME, 0, &[0; 400], acks).0, 0);
+        assert_eq!(
+            bench
+                .try_produce(bench.leader(NAME, 0), NAME, 0, &[0; 400], acks)
+                .0,
+            0
+        );
     }
 }
 
@@ -194,7 +374,11 @@ fn repeated_elections(config: Config) -> u64 {
             world.slow_link(BrokerId(a), BrokerId(b), SECOND / 2);
         }
         world.run_for(2 * SECOND);
-        world.events().iter().filter(|(_, _, event)| is_retry(event)).count() as u64
+        world
+            .events()
+            .iter()
+            .filter(|(_, _, event)| is_retry(event))
+            .count() as u64
     };
     (0..30).map(retries).sum()
 }
@@ -208,7 +392,11 @@ fn frames_of_a_lonely_candidate(config: Config) -> u64 {
 fn frames_to_a_silent_leader(config: Config) -> u64 {
     let mut bench = cluster(
         3,
-        &[("broker.session.timeout.ms", "60000"), ("controller.quorum.fetch.timeout.ms", "60000"), config],
+        &[
+            ("broker.session.timeout.ms", "60000"),
+            ("controller.quorum.fetch.timeout.ms", "60000"),
+            config,
+        ],
     );
     let alone = isolate(&mut bench);
     frames(&mut bench, alone, 30)
@@ -235,7 +423,9 @@ fn ms_until_preferred_leader(config: Config) -> u64 {
 fn ms_until_fenced(config: Config) -> u64 {
     let mut bench = cluster(3, &[config]);
     bench.world.pause(follower(&bench));
-    ms_until_event(&mut bench, |event| matches!(event, ClusterEvent::BrokerFenced { .. }))
+    ms_until_event(&mut bench, |event| {
+        matches!(event, ClusterEvent::BrokerFenced { .. })
+    })
 }
 
 fn ms_until_next_controller(config: Config) -> u64 {
@@ -247,7 +437,13 @@ fn ms_until_next_controller(config: Config) -> u64 {
 fn ms_until_forwarding_fails(config: Config) -> u64 {
     let mut bench = cluster(3, &[config]);
     let (alone, start) = (isolate(&mut bench), bench.world.now());
-    bench.ask(alone, 7, CreateTopicsRequest::default().with_timeout_ms(20_000).into());
+    bench.ask(
+        alone,
+        7,
+        CreateTopicsRequest::default()
+            .with_timeout_ms(20_000)
+            .into(),
+    );
     bench.world.now().since(start).as_millis() as u64
 }
 
@@ -266,8 +462,14 @@ fn fetched_records(config: Config) -> u64 {
 
 fn brokers_in_the_north(config: Config) -> u64 {
     let response = cluster(1, &[config]).ask(FIRST, 9, MetadataRequest::default().into());
-    let Response::Metadata(response) = response else { panic!() };
-    response.brokers.iter().filter(|broker| broker.rack == Some(text("north"))).count() as u64
+    let Response::Metadata(response) = response else {
+        panic!()
+    };
+    response
+        .brokers
+        .iter()
+        .filter(|broker| broker.rack == Some(text("north")))
+        .count() as u64
 }
 
 fn ms_until_records_expire(config: Config) -> u64 {
@@ -286,7 +488,9 @@ fn rolled_segments(config: Config) -> u64 {
         bench.world.run_for(2 * SECOND);
     }
     let events = bench.world.events().iter();
-    events.filter(|(_, _, event)| matches!(event, ClusterEvent::SegmentRolled { .. })).count() as u64
+    events
+        .filter(|(_, _, event)| matches!(event, ClusterEvent::SegmentRolled { .. }))
+        .count() as u64
 }
 
 fn produce(bench: &mut Bench, batch: &BatchBuilder) {
@@ -294,21 +498,40 @@ fn produce(bench: &mut Bench, batch: &BatchBuilder) {
     let topic = produce_request::TopicProduceData::default()
         .with_name(TopicName(text(NAME)))
         .with_partition_data(vec![data]);
-    bench.ask(FIRST, 9, ProduceRequest::default().with_acks(1).with_topic_data(vec![topic]).into());
+    bench.ask(
+        FIRST,
+        9,
+        ProduceRequest::default()
+            .with_acks(1)
+            .with_topic_data(vec![topic])
+            .into(),
+    );
 }
 
 fn known_producers(config: Config) -> u64 {
     let mut bench = cluster(1, &[config]);
     let mut batch = BatchBuilder::new(BatchOptions::default());
-    batch.set_producer(tabmq::types::ProducerId(7), tabmq::types::ProducerEpoch(0), 0);
+    batch.set_producer(
+        tabmq::types::ProducerId(7),
+        tabmq::types::ProducerEpoch(0),
+        0,
+    );
     batch.push(bench.world.now().as_timestamp(), None, None, &[]);
     produce(&mut bench, &batch);
     bench.world.run_for(30 * SECOND);
     let topic = describe_producers_request::TopicRequest::default()
         .with_name(TopicName(text(NAME)))
         .with_partition_indexes(vec![0]);
-    let response = bench.ask(FIRST, 0, DescribeProducersRequest::default().with_topics(vec![topic]).into());
-    let Response::DescribeProducers(response) = response else { panic!() };
+    let response = bench.ask(
+        FIRST,
+        0,
+        DescribeProducersRequest::default()
+            .with_topics(vec![topic])
+            .into(),
+    );
+    let Response::DescribeProducers(response) = response else {
+        panic!()
+    };
     response.topics[0].partitions[0].active_producers.len() as u64
 }
 
@@ -338,13 +561,20 @@ fn compactions(config: Config) -> u64 {
         let mut builder = BatchBuilder::new(BatchOptions::default());
         for key in 0..1000 {
             let key = format!("{batch}-{}", key % 900);
-            builder.push(bench.world.now().as_timestamp(), Some(key.as_bytes()), Some(b"value"), &[]);
+            builder.push(
+                bench.world.now().as_timestamp(),
+                Some(key.as_bytes()),
+                Some(b"value"),
+                &[],
+            );
         }
         produce(&mut bench, &builder);
     }
     bench.world.run_for(30 * SECOND);
     let events = bench.world.events().iter();
-    events.filter(|(_, _, event)| matches!(event, ClusterEvent::LogCompacted { .. })).count() as u64
+    events
+        .filter(|(_, _, event)| matches!(event, ClusterEvent::LogCompacted { .. }))
+        .count() as u64
 }
 
 /// One broker, whose coordinators for groups (0) or transactions (1) are loaded.
@@ -353,7 +583,10 @@ fn coordinator(key_type: i8, configs: &[Config]) -> Bench {
     bench.ask(
         FIRST,
         3,
-        FindCoordinatorRequest::default().with_key(text(NAME)).with_key_type(key_type).into(),
+        FindCoordinatorRequest::default()
+            .with_key(text(NAME))
+            .with_key_type(key_type)
+            .into(),
     );
     bench.world.run_for(SECOND);
     bench
@@ -363,7 +596,10 @@ fn ms_until_id_expires(config: Config) -> u64 {
     let configs = [
         ("transaction.state.log.replication.factor", "1"),
         ("transaction.state.log.min.isr", "1"),
-        ("transaction.remove.expired.transaction.cleanup.interval.ms", "1000"),
+        (
+            "transaction.remove.expired.transaction.cleanup.interval.ms",
+            "1000",
+        ),
         ("transactional.id.expiration.ms", "1000"),
         config,
     ];
@@ -388,13 +624,19 @@ fn ms_to_join(config: Config) -> u64 {
         .with_session_timeout_ms(10_000)
         .with_rebalance_timeout_ms(10_000)
         .with_protocol_type(text("any"))
-        .with_protocols(vec![join_group_request::JoinGroupRequestProtocol::default().with_name(text("any"))]);
+        .with_protocols(vec![
+            join_group_request::JoinGroupRequestProtocol::default().with_name(text("any")),
+        ]);
     let start = bench.world.now();
     bench.ask(FIRST, 3, request.into());
     bench.world.now().since(start).as_millis() as u64
 }
 
-fn heartbeat(bench: &mut Bench, member: &'static str, epoch: i32) -> ConsumerGroupHeartbeatResponse {
+fn heartbeat(
+    bench: &mut Bench,
+    member: &'static str,
+    epoch: i32,
+) -> ConsumerGroupHeartbeatResponse {
     let request = ConsumerGroupHeartbeatRequest::default()
         .with_group_id(GroupId(text(NAME)))
         .with_member_id(text(member))
@@ -402,7 +644,9 @@ fn heartbeat(bench: &mut Bench, member: &'static str, epoch: i32) -> ConsumerGro
         .with_rebalance_timeout_ms(60_000)
         .with_subscribed_topic_names(Some(vec![TopicName(text(NAME))]))
         .with_topic_partitions(Some(Vec::new()));
-    let Response::ConsumerGroupHeartbeat(response) = bench.ask(FIRST, 1, request.into()) else { panic!() };
+    let Response::ConsumerGroupHeartbeat(response) = bench.ask(FIRST, 1, request.into()) else {
+        panic!()
+    };
     response
 }
 
@@ -417,7 +661,9 @@ fn joined(config: Config) -> (Bench, i32) {
         .with_group_id(GroupId(text(NAME)))
         .with_member_id(text("a"))
         .with_subscribed_topic_names(Some(vec![TopicName(text(NAME))]));
-    let Response::ShareGroupHeartbeat(response) = bench.ask(FIRST, 1, request.into()) else { panic!() };
+    let Response::ShareGroupHeartbeat(response) = bench.ask(FIRST, 1, request.into()) else {
+        panic!()
+    };
     (bench, response.heartbeat_interval_ms)
 }
 
@@ -434,8 +680,10 @@ fn ms_until_member_expires(config: Config) -> u64 {
 
 fn admitted_members(config: Config) -> u64 {
     let mut bench = coordinator(0, &[config]);
-    ["a", "b", "c"].into_iter().filter(|member| heartbeat(&mut bench, member, 0).error_code == 0).count()
-        as u64
+    ["a", "b", "c"]
+        .into_iter()
+        .filter(|member| heartbeat(&mut bench, member, 0).error_code == 0)
+        .count() as u64
 }
 
 fn ms_until_second_assignment(config: Config) -> u64 {
@@ -450,7 +698,13 @@ fn ms_until_second_assignment(config: Config) -> u64 {
 fn share_fetch(config: Config) -> ShareFetchResponse {
     let mut bench = cluster(1, &[("share.auto.offset.reset", "earliest"), config]);
     fill(&mut bench, 250, 1);
-    let (id, _) = bench.world.broker(FIRST).unwrap().image().topic_named(&NAME.into()).unwrap();
+    let (id, _) = bench
+        .world
+        .broker(FIRST)
+        .unwrap()
+        .image()
+        .topic_named(&NAME.into())
+        .unwrap();
     let topic = share_fetch_request::FetchTopic::default()
         .with_topic_id(id.0)
         .with_partitions(vec![share_fetch_request::FetchPartition::default()]);
@@ -462,14 +716,18 @@ fn share_fetch(config: Config) -> ShareFetchResponse {
         .with_max_bytes(1 << 20)
         .with_max_records(500)
         .with_topics(vec![topic]);
-    let Response::ShareFetch(response) = bench.ask(FIRST, 2, request.into()) else { panic!() };
+    let Response::ShareFetch(response) = bench.ask(FIRST, 2, request.into()) else {
+        panic!()
+    };
     response
 }
 
 fn acquired_records(config: Config) -> u64 {
     let response = share_fetch(config);
     let acquired = response.responses[0].partitions[0].acquired_records.iter();
-    acquired.map(|range| (range.last_offset - range.first_offset + 1) as u64).sum()
+    acquired
+        .map(|range| (range.last_offset - range.first_offset + 1) as u64)
+        .sum()
 }
 
 fn lock_duration(config: Config) -> u64 {

@@ -27,7 +27,12 @@ thread_local! {
 
 const RULES: FaultRules = FaultRules {
     pending: |api| {
-        PENDING.with_borrow(|all| all.iter().filter(|it| it.0 as i16 == api).map(|it| it.1.clone()).collect())
+        PENDING.with_borrow(|all| {
+            all.iter()
+                .filter(|it| it.0 as i16 == api)
+                .map(|it| it.1.clone())
+                .collect()
+        })
     },
     claim: |rule, _| {
         PENDING.with_borrow_mut(|all| all.retain(|it| it.1.id != rule.id));
@@ -55,12 +60,28 @@ fn cluster() -> (Bench, Named<'static>) {
     bench.ready();
     bench.create_topic_through(BROKER, TOPIC, 3, 1);
     bench.settled(TOPIC, 3, 1);
-    let id = bench.world.broker(BROKER).unwrap().image().topic_id(&TOPIC.into()).unwrap().0;
-    let named = Named { topic: TOPIC, id, group: GROUP.to_owned(), broker: 1 };
+    let id = bench
+        .world
+        .broker(BROKER)
+        .unwrap()
+        .image()
+        .topic_id(&TOPIC.into())
+        .unwrap()
+        .0;
+    let named = Named {
+        topic: TOPIC,
+        id,
+        group: GROUP.to_owned(),
+        broker: 1,
+    };
     bench.ask(BROKER, 6, request(ApiKey::FindCoordinator, 6, &named));
     bench.world.run_for(Duration::from_secs(2));
     bench.ask(BROKER, 9, request(ApiKey::OffsetCommit, 9, &named));
-    bench.world.broker_mut(BROKER).unwrap().set_fault_rules(RULES);
+    bench
+        .world
+        .broker_mut(BROKER)
+        .unwrap()
+        .set_fault_rules(RULES);
     (bench, named)
 }
 
@@ -82,20 +103,30 @@ fn with_partitions(key: ApiKey, version: i16, named: &Named<'_>) -> Request {
         Request::DeleteRecords(it) => three!(it.topics[0].partitions, partition_index),
         Request::OffsetForLeaderEpoch(it) => three!(it.topics[0].partitions, partition),
         Request::DescribeProducers(it) => three!(it.topics[0].partition_indexes),
-        Request::AddPartitionsToTxn(it) if version < 4 => three!(it.v3_and_below_topics[0].partitions),
+        Request::AddPartitionsToTxn(it) if version < 4 => {
+            three!(it.v3_and_below_topics[0].partitions)
+        }
         Request::AddPartitionsToTxn(it) => three!(it.transactions[0].topics[0].partitions),
         Request::WriteTxnMarkers(it) => three!(it.markers[0].topics[0].partition_indexes),
         Request::ElectLeaders(it) => three!(it.topic_partitions.as_mut().unwrap()[0].partitions),
-        Request::AlterPartitionReassignments(it) => three!(it.topics[0].partitions, partition_index),
+        Request::AlterPartitionReassignments(it) => {
+            three!(it.topics[0].partitions, partition_index)
+        }
         Request::AlterReplicaLogDirs(it) => three!(it.dirs[0].topics[0].partitions),
         Request::OffsetCommit(it) => three!(it.topics[0].partitions, partition_index),
         Request::TxnOffsetCommit(it) => three!(it.topics[0].partitions, partition_index),
         Request::OffsetDelete(it) => three!(it.topics[0].partitions, partition_index),
-        Request::OffsetFetch(it) if version < 8 => three!(it.topics.as_mut().unwrap()[0].partition_indexes),
-        Request::OffsetFetch(it) => three!(it.groups[0].topics.as_mut().unwrap()[0].partition_indexes),
+        Request::OffsetFetch(it) if version < 8 => {
+            three!(it.topics.as_mut().unwrap()[0].partition_indexes)
+        }
+        Request::OffsetFetch(it) => {
+            three!(it.groups[0].topics.as_mut().unwrap()[0].partition_indexes)
+        }
         Request::ShareFetch(it) => three!(it.topics[0].partitions, partition_index),
         Request::ShareAcknowledge(it) => three!(it.topics[0].partitions, partition_index),
-        Request::DescribeShareGroupOffsets(it) => three!(it.groups[0].topics.as_mut().unwrap()[0].partitions),
+        Request::DescribeShareGroupOffsets(it) => {
+            three!(it.groups[0].topics.as_mut().unwrap()[0].partitions)
+        }
         Request::AlterShareGroupOffsets(it) => three!(it.topics[0].partitions, partition_index),
         Request::InitializeShareGroupState(it) => three!(it.topics[0].partitions, partition),
         Request::ReadShareGroupState(it) => three!(it.topics[0].partitions, partition),
@@ -112,7 +143,10 @@ fn with_partitions(key: ApiKey, version: i16, named: &Named<'_>) -> Request {
         }
         Request::ListPartitionReassignments(it) => {
             use list_partition_reassignments_request::ListPartitionReassignmentsTopics as Topics;
-            it.topics = Some(vec![Topics { name, partition_indexes: vec![1] }]);
+            it.topics = Some(vec![Topics {
+                name,
+                partition_indexes: vec![1],
+            }]);
         }
         _ => {}
     }
@@ -165,21 +199,30 @@ fn entries(response: &Response, fields: &[&str]) -> Vec<(String, bool)> {
         }
     }
     let entry = |text: &String| {
-        let pairs = || text.split(',').filter_map(|field| field.trim().split_once(": "));
+        let pairs = || {
+            text.split(',')
+                .filter_map(|field| field.trim().split_once(": "))
+        };
         let (_, value) = pairs().find(|(name, _)| fields.contains(name))?;
-        let has_error =
-            pairs().any(|(name, value)| name.ends_with("error_code") && value == ERROR.code().to_string());
+        let has_error = pairs()
+            .any(|(name, value)| name.ends_with("error_code") && value == ERROR.code().to_string());
         Some((value.trim_matches('"').to_owned(), has_error))
     };
     structs.iter().filter_map(entry).collect()
 }
 
 fn partitions_of(response: &Response) -> Vec<(String, bool)> {
-    entries(response, &["index", "partition", "partition_index", "partition_id"])
+    entries(
+        response,
+        &["index", "partition", "partition_index", "partition_id"],
+    )
 }
 
 fn expected(entries: &[(&str, bool)]) -> Vec<(String, bool)> {
-    entries.iter().map(|(name, has_error)| (name.to_string(), *has_error)).collect()
+    entries
+        .iter()
+        .map(|(name, has_error)| (name.to_string(), *has_error))
+        .collect()
 }
 
 fn has_error(response: &Response) -> bool {
@@ -189,15 +232,21 @@ fn has_error(response: &Response) -> bool {
 
 #[test]
 fn each_api_has_the_filters_for_what_its_requests_name() {
-    let named = Named { topic: TOPIC, id: Uuid::max(), group: GROUP.to_owned(), broker: 1 };
+    let named = Named {
+        topic: TOPIC,
+        id: Uuid::max(),
+        group: GROUP.to_owned(),
+        broker: 1,
+    };
     let mut without = BTreeSet::new();
     for (key, version) in served() {
         let filters = FaultFilters::of(key);
         let shown = format!("{:?}", with_partitions(key, version, &named));
         let names_topic = shown.contains(TOPIC) || shown.contains(&named.id.to_string());
         let names_group = format!("{:?}", with_groups(key, version, &named)).contains(GROUP);
-        let names_partition =
-            ["partition_index", "partitions: [", "partition_data"].iter().any(|it| shown.contains(it));
+        let names_partition = ["partition_index", "partitions: [", "partition_data"]
+            .iter()
+            .any(|it| shown.contains(it));
         for (filter, has, names) in [
             ("group", filters.group, names_group),
             ("topic", filters.topic, names_topic),
@@ -231,7 +280,10 @@ fn only_the_named_partition_gets_the_error() {
         inject(key, group, Some("other"), Some(1));
         inject(key, Some("other"), Some(TOPIC), Some(1));
         let usual = bench.ask(BROKER, version, asked.clone());
-        assert!(!has_error(&usual) && clear() == 3, "{key:?} {version}: {usual:?}");
+        assert!(
+            !has_error(&usual) && clear() == 3,
+            "{key:?} {version}: {usual:?}"
+        );
 
         inject(key, group, Some(TOPIC), Some(1));
         let found = partitions_of(&bench.ask(BROKER, version, asked.clone()));
@@ -244,14 +296,23 @@ fn only_the_named_partition_gets_the_error() {
         fewer.extend((found != all).then_some(key));
 
         // Nothing is left of this request.
-        [2, 0, 1].into_iter().for_each(|partition| inject(key, None, None, Some(partition)));
+        [2, 0, 1]
+            .into_iter()
+            .for_each(|partition| inject(key, None, None, Some(partition)));
         let found = partitions_of(&bench.ask(BROKER, version, asked));
-        assert_eq!(found, expected(&[("0", true), ("1", true), ("2", true)]), "{key:?} {version}");
+        assert_eq!(
+            found,
+            expected(&[("0", true), ("1", true), ("2", true)]),
+            "{key:?} {version}"
+        );
         assert_eq!(clear(), 0);
     }
     // Without a fault, only responses of share groups lack partitions: some APIs serve only the first one, and the others
     // have no records, no session or no group here.
-    assert!(fewer.iter().all(|key| format!("{key:?}").contains("Share")), "{fewer:?}");
+    assert!(
+        fewer.iter().all(|key| format!("{key:?}").contains("Share")),
+        "{fewer:?}"
+    );
 }
 
 #[test]
@@ -262,7 +323,10 @@ fn only_the_named_group_gets_the_error() {
         inject(key, Some("other"), None, None);
         inject(key, Some(GROUP), None, None);
         let response = bench.ask(BROKER, version, asked.clone());
-        assert!(has_error(&response) && clear() == 1, "{key:?} {version}: {response:?}");
+        assert!(
+            has_error(&response) && clear() == 1,
+            "{key:?} {version}: {response:?}"
+        );
         if format!("{asked:?}").contains("\"first\"") {
             let found = entries(&response, &["group_id", "key", "resource_name"]);
             assert_eq!(
@@ -283,55 +347,92 @@ fn a_topic_without_a_partition_fails_the_whole_request() {
         let response = bench.ask(BROKER, version, with_partitions(key, version, &named));
         // Before version 3 its response has no field for an error.
         let can_show = (key, version < 3) != (ApiKey::DescribeLogDirs, true);
-        assert!(has_error(&response) == can_show && clear() == 1, "{key:?} {version}: {response:?}");
-        assert!(partitions_of(&response).iter().all(|(_, has_error)| *has_error), "{key:?} {version}");
+        assert!(
+            has_error(&response) == can_show && clear() == 1,
+            "{key:?} {version}: {response:?}"
+        );
+        assert!(
+            partitions_of(&response)
+                .iter()
+                .all(|(_, has_error)| *has_error),
+            "{key:?} {version}"
+        );
     }
 }
 
 #[test]
 fn without_acks_the_other_partitions_are_written_and_the_connection_closes() {
     let (mut bench, named) = cluster();
-    let Request::Produce(produce) = with_partitions(ApiKey::Produce, 13, &named) else { panic!() };
+    let Request::Produce(produce) = with_partitions(ApiKey::Produce, 13, &named) else {
+        panic!()
+    };
     inject(ApiKey::Produce, None, Some(TOPIC), Some(1));
     let conn = bench.world.connect(BROKER);
-    bench.world.send(conn, encode_request(13, 1, None, produce.with_acks(0).into()).unwrap());
+    bench.world.send(
+        conn,
+        encode_request(13, 1, None, produce.with_acks(0).into()).unwrap(),
+    );
     bench.world.run_for(Duration::from_secs(1));
     assert!(
         std::iter::from_fn(|| bench.world.pop_inbox())
             .any(|it| matches!(it, ToClient::Closed(from) if from == conn))
     );
-    assert_eq!([0, 1, 2].map(|partition| bench.fetch(BROKER, TOPIC, partition).len()), [1, 0, 1]);
+    assert_eq!(
+        [0, 1, 2].map(|partition| bench.fetch(BROKER, TOPIC, partition).len()),
+        [1, 0, 1]
+    );
 }
 
 #[test]
 fn a_fetch_that_lost_a_partition_does_not_wait_and_opens_no_session() {
     let (mut bench, named) = cluster();
-    let Request::Fetch(fetch) = with_partitions(ApiKey::Fetch, 17, &named) else { panic!() };
+    let Request::Fetch(fetch) = with_partitions(ApiKey::Fetch, 17, &named) else {
+        panic!()
+    };
     inject(ApiKey::Fetch, None, Some(TOPIC), Some(1));
-    let fetch = fetch.with_session_epoch(0).with_min_bytes(1).with_max_wait_ms(3_600_000);
-    let Response::Fetch(response) = bench.ask(BROKER, 17, fetch.into()) else { panic!() };
-    assert_eq!((response.session_id, response.responses[0].partitions.len()), (0, 3));
+    let fetch = fetch
+        .with_session_epoch(0)
+        .with_min_bytes(1)
+        .with_max_wait_ms(3_600_000);
+    let Response::Fetch(response) = bench.ask(BROKER, 17, fetch.into()) else {
+        panic!()
+    };
+    assert_eq!(
+        (response.session_id, response.responses[0].partitions.len()),
+        (0, 3)
+    );
 }
 
 #[test]
 fn a_share_session_keeps_a_partition_that_failed_and_its_records() {
     let (mut bench, named) = cluster();
-    let Request::IncrementalAlterConfigs(mut alter) = with_groups(ApiKey::IncrementalAlterConfigs, 1, &named)
+    let Request::IncrementalAlterConfigs(mut alter) =
+        with_groups(ApiKey::IncrementalAlterConfigs, 1, &named)
     else {
         panic!()
     };
     let config = &mut alter.resources[0].configs[0];
     (config.name, config.value) = (text("share.auto.offset.reset"), Some(text("earliest")));
     bench.ask(BROKER, 1, alter.into());
-    let Request::ShareFetch(fetch) = with_partitions(ApiKey::ShareFetch, 2, &named) else { panic!() };
-    let fetch = fetch.with_group_id(Some(text("first").into())).with_max_records(100).with_max_wait_ms(1000);
+    let Request::ShareFetch(fetch) = with_partitions(ApiKey::ShareFetch, 2, &named) else {
+        panic!()
+    };
+    let fetch = fetch
+        .with_group_id(Some(text("first").into()))
+        .with_max_records(100)
+        .with_max_wait_ms(1000);
 
     let conn = bench.world.connect(BROKER);
     let mut epochs = 0..;
     // Returns each partition's index, its two errors, and the offsets that the member has got.
     let mut ask = |bench: &mut Bench, topics| {
-        let fetch = fetch.clone().with_share_session_epoch(epochs.next().unwrap()).with_topics(topics);
-        bench.world.send(conn, encode_request(2, 1, None, fetch.into()).unwrap());
+        let fetch = fetch
+            .clone()
+            .with_share_session_epoch(epochs.next().unwrap())
+            .with_topics(topics);
+        bench
+            .world
+            .send(conn, encode_request(2, 1, None, fetch.into()).unwrap());
         bench.world.run_for(Duration::from_secs(2));
         let mut frames = tabmq::protocol::frame::FrameReader::new(1 << 20);
         while let Some(arrived) = bench.world.pop_inbox() {
@@ -339,53 +440,94 @@ fn a_share_session_keeps_a_partition_that_failed_and_its_records() {
                 frames.push(bytes);
             }
         }
-        let response =
-            tabmq::protocol::decode_response(ApiKey::ShareFetch, 2, frames.next().unwrap().unwrap());
-        let Ok((_, Response::ShareFetch(response))) = response else { panic!() };
+        let response = tabmq::protocol::decode_response(
+            ApiKey::ShareFetch,
+            2,
+            frames.next().unwrap().unwrap(),
+        );
+        let Ok((_, Response::ShareFetch(response))) = response else {
+            panic!()
+        };
         assert_eq!(response.error_code, 0);
-        let partitions = response.responses.iter().flat_map(|topic| &topic.partitions).map(|it| {
-            let offsets: Vec<i64> =
-                it.acquired_records.iter().flat_map(|it| it.first_offset..=it.last_offset).collect();
-            (it.partition_index, it.error_code, it.acknowledge_error_code, offsets)
-        });
+        let partitions = response
+            .responses
+            .iter()
+            .flat_map(|topic| &topic.partitions)
+            .map(|it| {
+                let offsets: Vec<i64> = it
+                    .acquired_records
+                    .iter()
+                    .flat_map(|it| it.first_offset..=it.last_offset)
+                    .collect();
+                (
+                    it.partition_index,
+                    it.error_code,
+                    it.acknowledge_error_code,
+                    offsets,
+                )
+            });
         partitions.collect::<BTreeSet<_>>()
     };
     let error = ERROR.code();
     inject(ApiKey::ShareFetch, None, Some(TOPIC), Some(1));
-    assert_eq!(ask(&mut bench, fetch.topics.clone()), [(1, error, 0, vec![])].into());
+    assert_eq!(
+        ask(&mut bench, fetch.topics.clone()),
+        [(1, error, 0, vec![])].into()
+    );
     assert_eq!(ask(&mut bench, Vec::new()), [].into());
 
     // These requests don't name the partition that fails.
     (0..2).for_each(|partition| _ = bench.produce(BROKER, TOPIC, partition, b"x"));
     inject(ApiKey::ShareFetch, Some("first"), Some(TOPIC), Some(1));
-    assert_eq!(ask(&mut bench, Vec::new()), [(0, 0, 0, vec![0]), (1, error, 0, vec![])].into());
+    assert_eq!(
+        ask(&mut bench, Vec::new()),
+        [(0, 0, 0, vec![0]), (1, error, 0, vec![])].into()
+    );
     assert_eq!(ask(&mut bench, Vec::new()), [(1, 0, 0, vec![0])].into());
 
     let mut accepting = fetch.topics.clone();
     accepting[0].partitions.truncate(2);
-    let accept = share_fetch_request::AcknowledgementBatch::default().with_acknowledge_types(vec![1]);
-    accepting[0].partitions.iter_mut().for_each(|it| it.acknowledgement_batches.push(accept.clone()));
+    let accept =
+        share_fetch_request::AcknowledgementBatch::default().with_acknowledge_types(vec![1]);
+    accepting[0]
+        .partitions
+        .iter_mut()
+        .for_each(|it| it.acknowledgement_batches.push(accept.clone()));
     inject(ApiKey::ShareFetch, None, Some(TOPIC), Some(1));
-    assert_eq!(ask(&mut bench, accepting.clone()), [(0, 0, 0, vec![]), (1, error, error, vec![])].into());
+    assert_eq!(
+        ask(&mut bench, accepting.clone()),
+        [(0, 0, 0, vec![]), (1, error, error, vec![])].into()
+    );
     // Only the record of partition 1 can still be released, and so comes again.
     accepting[0]
         .partitions
         .iter_mut()
         .for_each(|it| it.acknowledgement_batches[0].acknowledge_types = vec![2]);
     let answers = [ask(&mut bench, accepting), ask(&mut bench, Vec::new())];
-    let again: Vec<_> = answers.iter().flatten().filter(|it| !it.3.is_empty()).collect();
+    let again: Vec<_> = answers
+        .iter()
+        .flatten()
+        .filter(|it| !it.3.is_empty())
+        .collect();
     assert_eq!(again, [&(1, 0, 0, vec![0])]);
 }
 
 #[test]
 fn a_source_for_whole_requests_gets_each_topic_once_by_its_name() {
     let (mut bench, named) = cluster();
-    bench.world.broker_mut(BROKER).unwrap().set_fault_source(FaultSource {
-        concerns: |api| api == ApiKey::Produce,
-        take: |_, client_id, topics| {
-            (client_id == "bench" && topics == [TOPIC]).then_some(Fault::Error(ERROR))
-        },
-    });
+    bench
+        .world
+        .broker_mut(BROKER)
+        .unwrap()
+        .set_fault_source(FaultSource {
+            concerns: |api| api == ApiKey::Produce,
+            take: |_, client_id, topics| {
+                (client_id == "bench" && topics == [TOPIC]).then_some(Fault::Error(ERROR))
+            },
+        });
     let response = bench.ask(BROKER, 13, with_partitions(ApiKey::Produce, 13, &named));
-    assert_eq!(partitions_of(&response), expected(&[("0", true), ("1", true), ("2", true)]));
+    assert_eq!(
+        partitions_of(&response),
+        expected(&[("0", true), ("1", true), ("2", true)])
+    );
 }

@@ -26,9 +26,11 @@ fn metadata(bench: &mut Bench, topics: &[&str]) -> Vec<MetadataResponseTopic> {
             .with_name(Some(TopicName(text(topic))))
             .with_topic_id(Default::default())
     });
-    let request =
-        MetadataRequest::default().with_topics(Some(asked.collect())).with_allow_auto_topic_creation(true);
-    let Response::Metadata(MetadataResponse { topics, .. }) = bench.ask(BROKER, 12, request.into()) else {
+    let request = MetadataRequest::default()
+        .with_topics(Some(asked.collect()))
+        .with_allow_auto_topic_creation(true);
+    let Response::Metadata(MetadataResponse { topics, .. }) = bench.ask(BROKER, 12, request.into())
+    else {
         panic!("no Metadata response")
     };
     topics
@@ -43,37 +45,66 @@ fn config(bench: &mut Bench, topic: &str, name: &str) -> String {
     let Response::DescribeConfigs(response) = bench.ask(BROKER, 4, request.into()) else {
         panic!("no DescribeConfigs response")
     };
-    response.results[0].configs[0].value.as_ref().map(ToString::to_string).unwrap_or_default()
+    response.results[0].configs[0]
+        .value
+        .as_ref()
+        .map(ToString::to_string)
+        .unwrap_or_default()
 }
 
 #[test]
 fn an_internal_topic_that_a_client_asks_for_has_the_configs_its_coordinator_needs() {
     let mut configs = configs(3);
     for config in &mut configs {
-        config.set("offsets.topic.segment.bytes", "1000000").unwrap();
+        config
+            .set("offsets.topic.segment.bytes", "1000000")
+            .unwrap();
     }
-    let mut bench = Bench { world: World::new(1, START, configs, Latencies::default()) };
+    let mut bench = Bench {
+        world: World::new(1, START, configs, Latencies::default()),
+    };
     bench.ready();
     for (topic, policy, others) in [
         (
             "__consumer_offsets",
             "compact",
-            &[("compression.type", "producer"), ("segment.bytes", "1000000")][..],
+            &[
+                ("compression.type", "producer"),
+                ("segment.bytes", "1000000"),
+            ][..],
         ),
         (
             "__transaction_state",
             "compact",
-            &[("min.insync.replicas", "2"), ("compression.type", "uncompressed")],
+            &[
+                ("min.insync.replicas", "2"),
+                ("compression.type", "uncompressed"),
+            ],
         ),
-        ("__share_group_state", "compact", &[("min.insync.replicas", "2")]),
+        (
+            "__share_group_state",
+            "compact",
+            &[("min.insync.replicas", "2")],
+        ),
     ] {
         let first = metadata(&mut bench, &[topic]);
-        assert_eq!(first[0].error_code, ErrorCode::UnknownTopicOrPartition.code());
+        assert_eq!(
+            first[0].error_code,
+            ErrorCode::UnknownTopicOrPartition.code()
+        );
         assert!(first[0].is_internal);
         bench.settled(topic, 4, 3);
         let found = metadata(&mut bench, &[topic]);
-        assert_eq!((found[0].error_code, found[0].is_internal), (0, true), "{topic}");
-        assert_eq!(config(&mut bench, topic, "cleanup.policy"), policy, "{topic}");
+        assert_eq!(
+            (found[0].error_code, found[0].is_internal),
+            (0, true),
+            "{topic}"
+        );
+        assert_eq!(
+            config(&mut bench, topic, "cleanup.policy"),
+            policy,
+            "{topic}"
+        );
         for (name, value) in others {
             assert_eq!(config(&mut bench, topic, name), *value, "{topic}");
         }
@@ -88,15 +119,28 @@ fn no_topic_can_have_the_name_of_the_metadata_log() {
     // The controller handles the two topics in this order, so when the second exists, the first has been refused.
     metadata(&mut bench, &[name, "asked-for-later"]);
     bench.settled("asked-for-later", 1, 1);
-    assert_eq!(metadata(&mut bench, &[name])[0].error_code, ErrorCode::UnknownTopicOrPartition.code());
+    assert_eq!(
+        metadata(&mut bench, &[name])[0].error_code,
+        ErrorCode::UnknownTopicOrPartition.code()
+    );
 
     let topic = CreatableTopic::default()
         .with_name(TopicName(text(name)))
         .with_num_partitions(1)
         .with_replication_factor(1);
-    let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(5000);
-    let Response::CreateTopics(refused) = bench.ask(BROKER, 7, request.into()) else { panic!() };
-    assert_eq!(refused.topics[0].error_code, ErrorCode::InvalidRequest.code());
+    let request = CreateTopicsRequest::default()
+        .with_topics(vec![topic])
+        .with_timeout_ms(5000);
+    let Response::CreateTopics(refused) = bench.ask(BROKER, 7, request.into()) else {
+        panic!()
+    };
+    assert_eq!(
+        refused.topics[0].error_code,
+        ErrorCode::InvalidRequest.code()
+    );
     let told = refused.topics[0].error_message.as_deref();
-    assert_eq!(told, Some("Creation of internal topic __cluster_metadata is prohibited."));
+    assert_eq!(
+        told,
+        Some("Creation of internal topic __cluster_metadata is prohibited.")
+    );
 }

@@ -4,7 +4,9 @@ use crate::support::Bench;
 use tabmq::protocol::frame::FrameReader;
 use tabmq::protocol::messages::{describe_client_quotas_request::ComponentData, *};
 use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{Request, Response, StrBytes, decode_response, encode_request, newest_version};
+use tabmq::protocol::{
+    Request, Response, StrBytes, decode_response, encode_request, newest_version,
+};
 use tabmq::sim::{ClientConn, ToClient};
 use tabmq::time::Duration;
 use tabmq::types::BrokerId;
@@ -33,11 +35,15 @@ fn cluster_with(brokers: i32, quota: &str, value: f64) -> Bench {
         let client = alter_client_quotas_request::EntityData::default()
             .with_entity_type(text("client-id"))
             .with_entity_name(name.map(text));
-        let op = alter_client_quotas_request::OpData::default().with_key(text(quota)).with_value(value);
-        let entry =
-            alter_client_quotas_request::EntryData::default().with_entity(vec![client]).with_ops(vec![op]);
+        let op = alter_client_quotas_request::OpData::default()
+            .with_key(text(quota))
+            .with_value(value);
+        let entry = alter_client_quotas_request::EntryData::default()
+            .with_entity(vec![client])
+            .with_ops(vec![op]);
         let request = AlterClientQuotasRequest::default().with_entries(vec![entry]);
-        let Response::AlterClientQuotas(response) = bench.ask(BrokerId(1), 1, request.into()) else {
+        let Response::AlterClientQuotas(response) = bench.ask(BrokerId(1), 1, request.into())
+        else {
             panic!()
         };
         assert_eq!(response.entries[0].error_code, 0);
@@ -58,10 +64,18 @@ impl Connection {
         self.ask_in(bench, version, request)
     }
 
-    fn ask_in(&mut self, bench: &mut Bench, version: i16, request: Request) -> (Response, Duration) {
+    fn ask_in(
+        &mut self,
+        bench: &mut Bench,
+        version: i16,
+        request: Request,
+    ) -> (Response, Duration) {
         let key = request.key();
         let begun = bench.world.now();
-        bench.world.send(self.conn, encode_request(version, 1, Some(CLIENT), request.clone()).unwrap());
+        bench.world.send(
+            self.conn,
+            encode_request(version, 1, Some(CLIENT), request.clone()).unwrap(),
+        );
         loop {
             while let Some(arrived) = bench.world.pop_inbox() {
                 if let ToClient::Bytes(_, bytes) = arrived {
@@ -72,7 +86,10 @@ impl Connection {
                 let response = decode_response(key, version, frame.unwrap()).unwrap().1;
                 return (response, bench.world.now().since(begun));
             }
-            assert!(bench.world.step(begun + Duration::from_secs(60)), "no answer");
+            assert!(
+                bench.world.step(begun + Duration::from_secs(60)),
+                "no answer"
+            );
         }
     }
 }
@@ -82,7 +99,10 @@ fn connect(bench: &mut Bench) -> Connection {
 }
 
 fn connect_to(bench: &mut Bench, broker: BrokerId) -> Connection {
-    Connection { conn: bench.world.connect(broker), reader: FrameReader::new(1 << 24) }
+    Connection {
+        conn: bench.world.connect(broker),
+        reader: FrameReader::new(1 << 24),
+    }
 }
 
 fn produce(bytes: usize) -> Request {
@@ -92,7 +112,11 @@ fn produce(bytes: usize) -> Request {
     let data = produce_request::TopicProduceData::default()
         .with_name(TopicName(text("t")))
         .with_partition_data(vec![data]);
-    ProduceRequest::default().with_acks(-1).with_timeout_ms(5000).with_topic_data(vec![data]).into()
+    ProduceRequest::default()
+        .with_acks(-1)
+        .with_timeout_ms(5000)
+        .with_topic_data(vec![data])
+        .into()
 }
 
 #[test]
@@ -100,15 +124,26 @@ fn a_producer_above_its_quota_is_answered_at_once_and_its_next_request_waits() {
     let mut bench = bench_with("producer_byte_rate");
     let mut client = connect(&mut bench);
     // Up to ten seconds' worth of the quota is not throttled.
-    let (Response::Produce(answer), _) = client.ask(&mut bench, produce(9_000)) else { panic!() };
+    let (Response::Produce(answer), _) = client.ask(&mut bench, produce(9_000)) else {
+        panic!()
+    };
     assert_eq!(answer.throttle_time_ms, 0);
-    let (Response::Produce(answer), took) = client.ask(&mut bench, produce(9_000)) else { panic!() };
-    assert!((7_000..10_000).contains(&answer.throttle_time_ms), "{}", answer.throttle_time_ms);
+    let (Response::Produce(answer), took) = client.ask(&mut bench, produce(9_000)) else {
+        panic!()
+    };
+    assert!(
+        (7_000..10_000).contains(&answer.throttle_time_ms),
+        "{}",
+        answer.throttle_time_ms
+    );
     assert!(took < Duration::from_secs(1), "the answer does not wait");
     assert_eq!(answer.responses[0].partition_responses[0].base_offset, 1);
     let (_, took) = client.ask(&mut bench, MetadataRequest::default().into());
     let throttled = Duration::from_millis(answer.throttle_time_ms as u64);
-    assert!(took + Duration::from_millis(10) >= throttled, "{took:?} of {throttled:?}");
+    assert!(
+        took + Duration::from_millis(10) >= throttled,
+        "{took:?} of {throttled:?}"
+    );
 }
 
 #[test]
@@ -116,7 +151,9 @@ fn a_producer_that_wants_no_answers_is_served_later_as_well() {
     let mut bench = bench_with("producer_byte_rate");
     let mut client = connect(&mut bench);
     for _ in 0..2 {
-        let Request::Produce(request) = produce(9_000) else { panic!() };
+        let Request::Produce(request) = produce(9_000) else {
+            panic!()
+        };
         let bytes = encode_request(9, 1, Some(CLIENT), request.with_acks(0).into()).unwrap();
         bench.world.send(client.conn, bytes);
     }
@@ -129,10 +166,13 @@ fn a_client_that_takes_too_much_of_a_brokers_time_is_throttled_for_a_second_at_m
     let mut bench = cluster_with(1, "request_percentage", 2.0);
     let mut client = connect(&mut bench);
     // Two percent of ten seconds are 200 ms.
-    bench.world.set_turn_takes(BrokerId(1), Duration::from_millis(30));
+    bench
+        .world
+        .set_turn_takes(BrokerId(1), Duration::from_millis(30));
     let mut times = Vec::new();
     for _ in 0..12 {
-        let (Response::Metadata(answer), took) = client.ask(&mut bench, MetadataRequest::default().into())
+        let (Response::Metadata(answer), took) =
+            client.ask(&mut bench, MetadataRequest::default().into())
         else {
             panic!()
         };
@@ -140,10 +180,14 @@ fn a_client_that_takes_too_much_of_a_brokers_time_is_throttled_for_a_second_at_m
     }
     let throttled = times.iter().position(|(throttled, _)| *throttled > 0);
     assert_eq!(throttled, Some(7), "{times:?}");
-    assert!(times.iter().all(|(throttled, _)| *throttled <= 1000), "{times:?}");
+    assert!(
+        times.iter().all(|(throttled, _)| *throttled <= 1000),
+        "{times:?}"
+    );
     assert!(times[8].1 + 10 >= times[7].0 as u128, "{times:?}");
     // Another client has its own time.
-    let Response::Metadata(answer) = bench.ask(BrokerId(1), 12, MetadataRequest::default().into()) else {
+    let Response::Metadata(answer) = bench.ask(BrokerId(1), 12, MetadataRequest::default().into())
+    else {
         panic!()
     };
     assert_eq!(answer.throttle_time_ms, 0);
@@ -154,24 +198,44 @@ fn create(name: &str, partitions: i32) -> Request {
         .with_name(TopicName(text(name)))
         .with_num_partitions(partitions)
         .with_replication_factor(1);
-    CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(5000).into()
+    CreateTopicsRequest::default()
+        .with_topics(vec![topic])
+        .with_timeout_ms(5000)
+        .into()
 }
 
 #[test]
 fn a_client_that_creates_and_deletes_too_many_partitions_is_refused_until_its_quota_allows_more() {
     // Two partitions a second, and 22 at once.
     let mut bench = cluster_with(3, "controller_mutation_rate", 2.0);
-    let controller = bench.world.broker(BrokerId(1)).unwrap().quorum().leader().unwrap();
-    let other = bench.world.ids().into_iter().find(|id| *id != controller).unwrap();
+    let controller = bench
+        .world
+        .broker(BrokerId(1))
+        .unwrap()
+        .quorum()
+        .leader()
+        .unwrap();
+    let other = bench
+        .world
+        .ids()
+        .into_iter()
+        .find(|id| *id != controller)
+        .unwrap();
     for (broker, name) in [(controller, "here"), (other, "forwarded")] {
         bench.world.run_for(Duration::from_secs(30));
         let mut client = connect_to(&mut bench, broker);
         let mut ask = |bench: &mut Bench, request: Request| {
             let (answer, took) = client.ask(bench, request);
             let (error, throttled) = match answer {
-                Response::CreateTopics(answer) => (answer.topics[0].error_code, answer.throttle_time_ms),
-                Response::DeleteTopics(answer) => (answer.responses[0].error_code, answer.throttle_time_ms),
-                Response::CreatePartitions(answer) => (answer.results[0].error_code, answer.throttle_time_ms),
+                Response::CreateTopics(answer) => {
+                    (answer.topics[0].error_code, answer.throttle_time_ms)
+                }
+                Response::DeleteTopics(answer) => {
+                    (answer.responses[0].error_code, answer.throttle_time_ms)
+                }
+                Response::CreatePartitions(answer) => {
+                    (answer.results[0].error_code, answer.throttle_time_ms)
+                }
                 _ => panic!("{answer:?}"),
             };
             (error, throttled, took)
@@ -183,14 +247,18 @@ fn a_client_that_creates_and_deletes_too_many_partitions_is_refused_until_its_qu
             .with_name(TopicName(text(name)))
             .with_count(31)
             .with_assignments(None);
-        let more = CreatePartitionsRequest::default().with_topics(vec![more]).with_timeout_ms(5000);
+        let more = CreatePartitionsRequest::default()
+            .with_topics(vec![more])
+            .with_timeout_ms(5000);
         let (error, throttled, _) = ask(&mut bench, more.into());
         assert_eq!(error, THROTTLING_QUOTA_EXCEEDED, "{name}");
         assert!((3_900..=4_001).contains(&throttled), "{throttled} ms");
         // The connection waits until there are tokens again; a deletion costs as many as the topic has partitions.
-        let doomed =
-            delete_topics_request::DeleteTopicState::default().with_name(Some(TopicName(text(name))));
-        let delete = DeleteTopicsRequest::default().with_topics(vec![doomed]).with_timeout_ms(5000);
+        let doomed = delete_topics_request::DeleteTopicState::default()
+            .with_name(Some(TopicName(text(name))));
+        let delete = DeleteTopicsRequest::default()
+            .with_topics(vec![doomed])
+            .with_timeout_ms(5000);
         let (error, _, took) = ask(&mut bench, delete.into());
         assert_eq!(error, 0, "{name}");
         assert!(took.as_millis() + 10 >= throttled as u128, "{took:?}");
@@ -207,11 +275,20 @@ fn a_client_whose_version_does_not_know_the_mutation_quotas_error_is_served_and_
         bench.world.run_for(Duration::from_secs(30));
         let mut client = connect_to(&mut bench, broker);
         let asked = create(&format!("old-{broker}"), 30);
-        let (Response::CreateTopics(answer), _) = client.ask_in(&mut bench, 5, asked) else { panic!() };
+        let (Response::CreateTopics(answer), _) = client.ask_in(&mut bench, 5, asked) else {
+            panic!()
+        };
         assert_eq!(answer.topics[0].error_code, 0);
-        assert!((3_900..=4_001).contains(&answer.throttle_time_ms), "{} ms", answer.throttle_time_ms);
+        assert!(
+            (3_900..=4_001).contains(&answer.throttle_time_ms),
+            "{} ms",
+            answer.throttle_time_ms
+        );
         let (_, took) = client.ask(&mut bench, MetadataRequest::default().into());
-        assert!(took.as_millis() + 10 >= answer.throttle_time_ms as u128, "{took:?}");
+        assert!(
+            took.as_millis() + 10 >= answer.throttle_time_ms as u128,
+            "{took:?}"
+        );
     }
 }
 
@@ -228,24 +305,42 @@ fn a_consumer_above_its_quota_gets_its_records_later() {
         let asked = fetch_request::FetchTopic::default()
             .with_topic(TopicName(text("t")))
             .with_partitions(vec![asked]);
-        FetchRequest::default().with_max_bytes(1_000_000).with_topics(vec![asked]).into()
+        FetchRequest::default()
+            .with_max_bytes(1_000_000)
+            .with_topics(vec![asked])
+            .into()
     };
     let mut client = connect(&mut bench);
     let mut records = |bench: &mut Bench, offset| {
-        let (Response::Fetch(answer), took) = client.ask(bench, fetch(offset)) else { panic!() };
+        let (Response::Fetch(answer), took) = client.ask(bench, fetch(offset)) else {
+            panic!()
+        };
         let found = answer.responses.iter().flat_map(|topic| &topic.partitions);
-        let bytes: usize =
-            found.filter_map(|found| found.records.as_ref()).map(|records| records.len()).sum();
+        let bytes: usize = found
+            .filter_map(|found| found.records.as_ref())
+            .map(|records| records.len())
+            .sum();
         (bytes / 4_000, answer.throttle_time_ms, took)
     };
     let (count, time, _) = records(&mut bench, 0);
-    assert_eq!((count, time), (2, 0), "as much as the quota allows in ten seconds");
+    assert_eq!(
+        (count, time),
+        (2, 0),
+        "as much as the quota allows in ten seconds"
+    );
     let (count, time, _) = records(&mut bench, 2);
     assert!(count == 0 && time > 5_000, "{count} records, {time} ms");
     let (count, _, took) = records(&mut bench, 2);
-    assert!(took + Duration::from_millis(10) >= Duration::from_millis(time as u64), "{took:?}");
+    assert!(
+        took + Duration::from_millis(10) >= Duration::from_millis(time as u64),
+        "{took:?}"
+    );
     // Earlier fetches count for eleven seconds.
-    let (count, _, _) = if count == 0 { records(&mut bench, 2) } else { (count, 0, took) };
+    let (count, _, _) = if count == 0 {
+        records(&mut bench, 2)
+    } else {
+        (count, 0, took)
+    };
     assert_eq!(count, 2);
 }
 
@@ -261,13 +356,20 @@ fn quotas_can_be_described_by_entity_and_survive_a_restart() {
             .with_match_type(how)
             .with_matched(name.map(text));
         let request = DescribeClientQuotasRequest::default().with_components(vec![component]);
-        let Response::DescribeClientQuotas(response) = bench.ask(BrokerId(1), 1, request.into()) else {
+        let Response::DescribeClientQuotas(response) = bench.ask(BrokerId(1), 1, request.into())
+        else {
             panic!()
         };
         let entries = response.entries.unwrap().into_iter();
         entries
             .map(|entry| {
-                (entry.entity[0].entity_name.as_ref().map(ToString::to_string), entry.values[0].value)
+                (
+                    entry.entity[0]
+                        .entity_name
+                        .as_ref()
+                        .map(ToString::to_string),
+                    entry.values[0].value,
+                )
             })
             .collect()
     };

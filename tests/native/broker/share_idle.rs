@@ -16,8 +16,15 @@ const PARTITIONS: i32 = 1000;
 
 /// Opens a session of the group `g` with partitions of the topic `t`.
 fn fetch(bench: &Bench, member: String, partitions: Range<i32>) -> ShareFetchRequest {
-    let (id, _) = bench.world.broker(BROKER).unwrap().image().topic_named(&TopicName::from("t")).unwrap();
-    let partition = |index| share_fetch_request::FetchPartition::default().with_partition_index(index);
+    let (id, _) = bench
+        .world
+        .broker(BROKER)
+        .unwrap()
+        .image()
+        .topic_named(&TopicName::from("t"))
+        .unwrap();
+    let partition =
+        |index| share_fetch_request::FetchPartition::default().with_partition_index(index);
     let topic = share_fetch_request::FetchTopic::default()
         .with_topic_id(id.0)
         .with_partitions(partitions.map(partition).collect());
@@ -37,16 +44,30 @@ fn waiting_members(members: i32, each: i32) -> Bench {
     bench.create_topic_through(BROKER, "t", PARTITIONS, 1);
     bench.settled("t", PARTITIONS as usize, 1);
     for member in 0..members {
-        let request = fetch(&bench, format!("idle-{member}"), member * each..(member + 1) * each);
+        let request = fetch(
+            &bench,
+            format!("idle-{member}"),
+            member * each..(member + 1) * each,
+        );
         let conn = bench.world.connect(BROKER);
-        bench.world.send(conn, encode_request(2, 1, None, request.with_min_bytes(1 << 20).into()).unwrap());
+        bench.world.send(
+            conn,
+            encode_request(2, 1, None, request.with_min_bytes(1 << 20).into()).unwrap(),
+        );
     }
     bench.world.run_for(Duration::from_secs(10));
-    let loaded = bench.world.events().iter().filter_map(|(_, _, event)| match event {
-        ClusterEvent::SharedRecords { partition, .. } => Some(partition.0),
-        _ => None,
-    });
-    assert_eq!(loaded.collect::<BTreeSet<_>>(), (0..members * each).collect());
+    let loaded = bench
+        .world
+        .events()
+        .iter()
+        .filter_map(|(_, _, event)| match event {
+            ClusterEvent::SharedRecords { partition, .. } => Some(partition.0),
+            _ => None,
+        });
+    assert_eq!(
+        loaded.collect::<BTreeSet<_>>(),
+        (0..members * each).collect()
+    );
     bench
 }
 
@@ -58,8 +79,13 @@ fn work(mut bench: Bench) -> [u64; 3] {
     bench.produce(BROKER, "t", 0, b"task");
     let produced = SEARCHES.get();
     let request = fetch(&bench, "busy".to_owned(), 0..1);
-    let Response::ShareFetch(response) = bench.ask(BROKER, 2, request.into()) else { panic!() };
-    assert_eq!(response.responses[0].partitions[0].acquired_records.len(), 1);
+    let Response::ShareFetch(response) = bench.ask(BROKER, 2, request.into()) else {
+        panic!()
+    };
+    assert_eq!(
+        response.responses[0].partitions[0].acquired_records.len(),
+        1
+    );
     [ticked - start, produced - ticked, SEARCHES.get() - produced]
 }
 

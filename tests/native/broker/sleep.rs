@@ -3,7 +3,9 @@
 
 use crate::support::{self, Bench};
 use tabmq::event::ClusterEvent;
-use tabmq::protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
+use tabmq::protocol::messages::incremental_alter_configs_request::{
+    AlterConfigsResource, AlterableConfig,
+};
 use tabmq::protocol::messages::*;
 use tabmq::protocol::{Response, StrBytes};
 use tabmq::sim::{Latencies, World};
@@ -14,7 +16,10 @@ const SECOND: Duration = Duration::from_secs(1);
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
 fn sleeps(world: &World) -> bool {
-    world.ids().into_iter().all(|id| world.broker(id).is_some_and(|broker| broker.is_asleep()))
+    world
+        .ids()
+        .into_iter()
+        .all(|id| world.broker(id).is_some_and(|broker| broker.is_asleep()))
 }
 
 /// Three brokers that sleep, with a record in each of three partitions.
@@ -28,24 +33,42 @@ fn asleep_with(mut bench: Bench) -> Bench {
     bench.create_topic_through(BrokerId(1), "orders", 3, 3);
     bench.settled("orders", 3, 3);
     for partition in 0..3 {
-        bench.produce(bench.leader("orders", partition), "orders", partition, b"first");
+        bench.produce(
+            bench.leader("orders", partition),
+            "orders",
+            partition,
+            b"first",
+        );
     }
     bench.world.run_until(10 * SECOND, "sleep", sleeps);
     bench
 }
 
 fn frames(bench: &Bench) -> u64 {
-    let of = |id| bench.world.broker(id).unwrap().metrics().meters.frames_in_per_sec;
+    let of = |id| {
+        bench
+            .world
+            .broker(id)
+            .unwrap()
+            .metrics()
+            .meters
+            .frames_in_per_sec
+    };
     bench.world.ids().into_iter().map(of).sum()
 }
 
 /// Elections, fencing, pauses and changes of an ISR among the events from this index on.
 fn disturbances(bench: &Bench, from: usize) -> Vec<ClusterEvent> {
     use ClusterEvent::*;
-    let events = bench.world.events()[from..].iter().map(|(_, _, event)| event.clone());
+    let events = bench.world.events()[from..]
+        .iter()
+        .map(|(_, _, event)| event.clone());
     events
         .filter(|event| {
-            matches!(event, QuorumRole { .. } | BrokerFenced { .. } | Paused { .. } | PartitionChanged { .. })
+            matches!(
+                event,
+                QuorumRole { .. } | BrokerFenced { .. } | Paused { .. } | PartitionChanged { .. }
+            )
         })
         .collect()
 }
@@ -66,14 +89,23 @@ fn after_a_sleep_of_any_length_a_record_is_acked_at_once_and_nothing_is_elected(
     for seed in 0..4 {
         let mut bench = asleep(seed);
         let events = bench.world.events().len();
-        for (round, ms) in
-            [0, 1, 90, 199, 350, 600, 999, 1300, 9000, 40_000, 4_000_000].into_iter().enumerate()
+        for (round, ms) in [0, 1, 90, 199, 350, 600, 999, 1300, 9000, 40_000, 4_000_000]
+            .into_iter()
+            .enumerate()
         {
             bench.world.run_until(10 * SECOND, "sleep", sleeps);
             bench.world.run_for(Duration::from_millis(ms));
             let (begun, partition) = (bench.world.now(), round as i32 % 3);
-            bench.produce(bench.leader("orders", partition), "orders", partition, b"next");
-            assert!(bench.world.now().since(begun) < SECOND / 5, "seed {seed}, after {ms} ms");
+            bench.produce(
+                bench.leader("orders", partition),
+                "orders",
+                partition,
+                b"next",
+            );
+            assert!(
+                bench.world.now().since(begun) < SECOND / 5,
+                "seed {seed}, after {ms} ms"
+            );
             assert!(!sleeps(&bench.world));
         }
         bench.world.run_for(60 * SECOND);
@@ -85,10 +117,15 @@ fn after_a_sleep_of_any_length_a_record_is_acked_at_once_and_nothing_is_elected(
 fn a_sleeping_broker_serves_clients() {
     let mut bench = asleep(2);
     let request = MetadataRequest::default().with_topics(None);
-    let Response::Metadata(response) = bench.ask(BrokerId(2), 9, request.into()) else { panic!() };
+    let Response::Metadata(response) = bench.ask(BrokerId(2), 9, request.into()) else {
+        panic!()
+    };
     assert_eq!(response.brokers.len(), 3);
     assert!(sleeps(&bench.world));
-    assert_eq!(bench.fetch(bench.leader("orders", 0), "orders", 0), [b"first".to_vec()]);
+    assert_eq!(
+        bench.fetch(bench.leader("orders", 0), "orders", 0),
+        [b"first".to_vec()]
+    );
 }
 
 #[test]
@@ -125,16 +162,33 @@ fn what_a_link_has_lost_is_repeated_before_the_cluster_sleeps_again() {
         bench.world.set_cut(BrokerId(from), BrokerId(to), true);
         for partition in 0..3 {
             assert_eq!(
-                bench.try_produce(bench.leader("orders", partition), "orders", partition, b"second", 1).0,
+                bench
+                    .try_produce(
+                        bench.leader("orders", partition),
+                        "orders",
+                        partition,
+                        b"second",
+                        1
+                    )
+                    .0,
                 0
             );
         }
         bench.world.set_cut(BrokerId(from), BrokerId(to), false);
         bench.world.run_for(60 * SECOND);
-        assert!(sleeps(&bench.world), "{from} to {to}: {:?}", disturbances(&bench, events));
+        assert!(
+            sleeps(&bench.world),
+            "{from} to {to}: {:?}",
+            disturbances(&bench, events)
+        );
         bench.settled("orders", 3, 3);
         for partition in 0..3 {
-            assert_eq!(bench.fetch(bench.leader("orders", partition), "orders", partition).len(), 2);
+            assert_eq!(
+                bench
+                    .fetch(bench.leader("orders", partition), "orders", partition)
+                    .len(),
+                2
+            );
         }
     }
 }
@@ -143,13 +197,16 @@ fn what_a_link_has_lost_is_repeated_before_the_cluster_sleeps_again() {
 fn retention_goes_on_in_sleep() {
     let mut bench = asleep(4);
     let text = StrBytes::from_static_str;
-    let config = AlterableConfig::default().with_name(text("retention.ms")).with_value(Some(text("600000")));
+    let config = AlterableConfig::default()
+        .with_name(text("retention.ms"))
+        .with_value(Some(text("600000")));
     let topic = AlterConfigsResource::default()
         .with_resource_type(2)
         .with_resource_name(text("orders"))
         .with_configs(vec![config]);
     let request = IncrementalAlterConfigsRequest::default().with_resources(vec![topic]);
-    let Response::IncrementalAlterConfigs(response) = bench.ask(BrokerId(1), 1, request.into()) else {
+    let Response::IncrementalAlterConfigs(response) = bench.ask(BrokerId(1), 1, request.into())
+    else {
         panic!()
     };
     assert_eq!(response.responses[0].error_code, 0);
@@ -157,7 +214,11 @@ fn retention_goes_on_in_sleep() {
     let events = bench.world.events().len();
     bench.world.run_for(1200 * SECOND);
     let since = &bench.world.events()[events..];
-    assert!(since.iter().any(|(_, _, event)| matches!(event, ClusterEvent::SegmentsDeleted { .. })));
+    assert!(
+        since
+            .iter()
+            .any(|(_, _, event)| matches!(event, ClusterEvent::SegmentsDeleted { .. }))
+    );
     assert_eq!(disturbances(&bench, events), []);
     assert!(sleeps(&bench.world));
 }

@@ -17,7 +17,10 @@ const TOPIC: &str = "orders";
 const SEEDS: std::ops::RangeInclusive<u64> = 1..=20;
 
 /// Without latencies, only a timer can make virtual time pass.
-const NO_LATENCIES: Latencies = Latencies { network_max: Duration::ZERO, storage_max: Duration::ZERO };
+const NO_LATENCIES: Latencies = Latencies {
+    network_max: Duration::ZERO,
+    storage_max: Duration::ZERO,
+};
 
 /// Starts the brokers in this order, with a pause after each but the last.
 fn start(seed: u64, order: &[i32], pause: Duration, latencies: Latencies) -> Bench {
@@ -25,7 +28,12 @@ fn start(seed: u64, order: &[i32], pause: Duration, latencies: Latencies) -> Ben
     world.take_reports();
     let mut configs = configs(order.len() as i32);
     for config in &mut configs {
-        config.set("transaction.state.log.replication.factor", &order.len().to_string()).unwrap();
+        config
+            .set(
+                "transaction.state.log.replication.factor",
+                &order.len().to_string(),
+            )
+            .unwrap();
         config.set("transaction.state.log.min.isr", "1").unwrap();
     }
     for (at, id) in order.iter().enumerate() {
@@ -44,16 +52,22 @@ fn produce_first_records(bench: &mut Bench) {
     bench.ready();
     bench.create_topic_through(brokers[count - 1], TOPIC, count as i32, count as i16);
     for partition in 0..count as i32 {
-        assert_eq!(bench.produce(bench.leader(TOPIC, partition), TOPIC, partition, b"first"), 0);
+        assert_eq!(
+            bench.produce(bench.leader(TOPIC, partition), TOPIC, partition, b"first"),
+            0
+        );
     }
 }
 
 /// The brokers whose timer has fired since the last call.
 fn fired_timers(world: &mut World) -> Vec<BrokerId> {
-    let fired = world.take_reports().into_iter().filter_map(|report| match report {
-        Tapped::Woke(id) => Some(id),
-        _ => None,
-    });
+    let fired = world
+        .take_reports()
+        .into_iter()
+        .filter_map(|report| match report {
+            Tapped::Woke(id) => Some(id),
+            _ => None,
+        });
     fired.collect()
 }
 
@@ -65,7 +79,10 @@ struct Session {
 
 impl Session {
     fn open(world: &mut World, broker: BrokerId, software: &'static str) -> Self {
-        let mut session = Self { conn: world.connect(broker), reader: FrameReader::new(1 << 20) };
+        let mut session = Self {
+            conn: world.connect(broker),
+            reader: FrameReader::new(1 << 20),
+        };
         let request = ApiVersionsRequest::default()
             .with_client_software_name(software.into())
             .with_client_software_version("1".into());
@@ -80,7 +97,10 @@ impl Session {
     }
 
     fn send(&mut self, world: &mut World, version: i16, request: Request) {
-        world.send(self.conn, encode_request(version, 1, Some("test"), request).unwrap());
+        world.send(
+            self.conn,
+            encode_request(version, 1, Some("test"), request).unwrap(),
+        );
     }
 
     fn receive(&mut self, world: &mut World, key: ApiKey, version: i16) -> Response {
@@ -100,7 +120,9 @@ impl Session {
 
     /// The error of a topic in a Metadata request that may create it.
     fn topic_error(&mut self, world: &mut World) -> Option<ErrorCode> {
-        let Response::Metadata(response) = self.ask(world, 12, creating_metadata()) else { panic!() };
+        let Response::Metadata(response) = self.ask(world, 12, creating_metadata()) else {
+            panic!()
+        };
         ErrorCode::try_from_code(response.topics[0].error_code)
     }
 }
@@ -108,7 +130,10 @@ impl Session {
 fn creating_metadata() -> Request {
     let name = messages::TopicName(TOPIC.into());
     let topic = metadata_request::MetadataRequestTopic::default().with_name(Some(name));
-    MetadataRequest::default().with_topics(Some(vec![topic])).with_allow_auto_topic_creation(true).into()
+    MetadataRequest::default()
+        .with_topics(Some(vec![topic]))
+        .with_allow_auto_topic_creation(true)
+        .into()
 }
 
 #[test]
@@ -164,7 +189,10 @@ fn no_timer_fires_from_a_restart_of_all_brokers_until_a_record_is_acknowledged()
         bench.ready();
         bench.settled(TOPIC, order.len(), order.len());
 
-        assert_eq!(bench.produce(bench.leader(TOPIC, 0), TOPIC, 0, b"second"), 1);
+        assert_eq!(
+            bench.produce(bench.leader(TOPIC, 0), TOPIC, 0, b"second"),
+            1
+        );
         assert_eq!(fired_timers(&mut bench.world), [], "{order:?}");
     }
 }
@@ -207,7 +235,8 @@ fn the_lowest_voter_does_not_disturb_the_leader_of_a_cluster_that_it_joins() {
             assert_eq!(leader_and_epoch(broker), before, "seed {seed}: {id}");
         }
         for (_, id, event) in &world.events()[events_before..] {
-            let has_changed_role = *id != lowest && matches!(event, ClusterEvent::QuorumRole { .. });
+            let has_changed_role =
+                *id != lowest && matches!(event, ClusterEvent::QuorumRole { .. });
             assert!(!has_changed_role, "seed {seed}: {id} has {event:?}");
         }
     }
@@ -228,24 +257,40 @@ fn a_leader_whose_storage_is_slow_takes_the_first_record_of_a_new_topic() {
         .with_replication_factor(3);
     let request = CreateTopicsRequest::default().with_topics(vec![topic]);
     let conn = bench.world.connect(BrokerId(1));
-    bench.world.send(conn, encode_request(7, 1, Some("bench"), request.into()).unwrap());
-    bench.world.run_until(ms(40), "the controller has the topic", |world| {
-        crate::support::leader_in(world.broker(BrokerId(1)).unwrap(), TOPIC, 0).is_some()
-    });
-    let partition = (0..3).find(|partition| bench.leader(TOPIC, *partition) == slow).unwrap();
+    bench.world.send(
+        conn,
+        encode_request(7, 1, Some("bench"), request.into()).unwrap(),
+    );
+    bench
+        .world
+        .run_until(ms(40), "the controller has the topic", |world| {
+            crate::support::leader_in(world.broker(BrokerId(1)).unwrap(), TOPIC, 0).is_some()
+        });
+    let partition = (0..3)
+        .find(|partition| bench.leader(TOPIC, *partition) == slow)
+        .unwrap();
 
-    assert_eq!(crate::support::leader_in(bench.world.broker(slow).unwrap(), TOPIC, partition), None);
+    assert_eq!(
+        crate::support::leader_in(bench.world.broker(slow).unwrap(), TOPIC, partition),
+        None
+    );
     assert_eq!(bench.produce(slow, TOPIC, partition, b"first"), 0);
 }
 
 #[test]
 fn only_our_client_gets_a_new_topic_in_the_response_that_creates_it() {
-    for (software, error) in [("tabmq", None), ("other", Some(ErrorCode::UnknownTopicOrPartition))] {
+    for (software, error) in [
+        ("tabmq", None),
+        ("other", Some(ErrorCode::UnknownTopicOrPartition)),
+    ] {
         let mut bench = start(1, &[1, 2, 3], ms(0), NO_LATENCIES);
         bench.ready();
         let world = &mut bench.world;
 
-        assert_eq!(Session::open(world, BrokerId(2), software).topic_error(world), error);
+        assert_eq!(
+            Session::open(world, BrokerId(2), software).topic_error(world),
+            error
+        );
         assert_eq!(fired_timers(world), []);
     }
 }
@@ -255,16 +300,27 @@ fn a_request_waits_neither_for_a_topic_that_is_refused_nor_long_for_a_controller
     let brokers = configs(3);
     let mut world = World::new(1, START, brokers[..2].to_vec(), NO_LATENCIES);
     world.run_for(ms(3000));
-    let controller = world.broker(BrokerId(1)).unwrap().quorum().leader().unwrap();
+    let controller = world
+        .broker(BrokerId(1))
+        .unwrap()
+        .quorum()
+        .leader()
+        .unwrap();
     let mut session = Session::open(&mut world, BrokerId(3 - controller.0), "tabmq");
     let before = world.now();
 
     // Two brokers can't have three replicas.
-    assert_eq!(session.topic_error(&mut world), Some(ErrorCode::UnknownTopicOrPartition));
+    assert_eq!(
+        session.topic_error(&mut world),
+        Some(ErrorCode::UnknownTopicOrPartition)
+    );
     assert_eq!(world.now(), before);
 
     world.pause(controller);
-    assert_eq!(session.topic_error(&mut world), Some(ErrorCode::UnknownTopicOrPartition));
+    assert_eq!(
+        session.topic_error(&mut world),
+        Some(ErrorCode::UnknownTopicOrPartition)
+    );
     assert_eq!(world.now(), before + ms(200));
 }
 
@@ -277,10 +333,17 @@ fn the_first_transactional_producer_gets_its_id_without_a_refusal() {
             bench.world.run_for(ms(3000));
             let world = &mut bench.world;
 
-            let find = FindCoordinatorRequest::default().with_key("billing".into()).with_key_type(1);
-            let response =
-                Session::open(world, BrokerId(order.len() as i32), "tabmq").ask(world, 3, find.into());
-            let Response::FindCoordinator(found) = response else { panic!() };
+            let find = FindCoordinatorRequest::default()
+                .with_key("billing".into())
+                .with_key_type(1);
+            let response = Session::open(world, BrokerId(order.len() as i32), "tabmq").ask(
+                world,
+                3,
+                find.into(),
+            );
+            let Response::FindCoordinator(found) = response else {
+                panic!()
+            };
             assert_eq!(found.error_code, 0, "seed {seed}");
 
             let init = InitProducerIdRequest::default()
@@ -288,7 +351,9 @@ fn the_first_transactional_producer_gets_its_id_without_a_refusal() {
                 .with_transaction_timeout_ms(1000);
             let response =
                 Session::open(world, BrokerId(found.node_id.0), "tabmq").ask(world, 4, init.into());
-            let Response::InitProducerId(granted) = response else { panic!() };
+            let Response::InitProducerId(granted) = response else {
+                panic!()
+            };
             assert_eq!(granted.error_code, 0, "seed {seed}");
         }
     }
@@ -299,11 +364,18 @@ fn no_timer_fires_until_all_replicas_have_deleted_a_record_that_was_just_acknowl
     let mut bench = start(1, &[1, 2, 3], ms(0), NO_LATENCIES);
     produce_first_records(&mut bench);
 
-    let partitions = vec![delete_records_request::DeleteRecordsPartition { partition_index: 0, offset: 1 }];
+    let partitions = vec![delete_records_request::DeleteRecordsPartition {
+        partition_index: 0,
+        offset: 1,
+    }];
     let name = messages::TopicName(TOPIC.into());
     let topics = vec![delete_records_request::DeleteRecordsTopic { name, partitions }];
-    let request = DeleteRecordsRequest { topics, timeout_ms: 5000 };
-    let Response::DeleteRecords(response) = bench.ask(bench.leader(TOPIC, 0), 2, request.into()) else {
+    let request = DeleteRecordsRequest {
+        topics,
+        timeout_ms: 5000,
+    };
+    let Response::DeleteRecords(response) = bench.ask(bench.leader(TOPIC, 0), 2, request.into())
+    else {
         panic!()
     };
 
@@ -319,7 +391,9 @@ fn no_timer_fires_during_a_controlled_shutdown() {
 
     for id in [BrokerId(1), BrokerId(3)] {
         bench.world.stop(id);
-        bench.world.run_until(ms(5000), "it has stopped", |world| world.broker(id).is_none());
+        bench.world.run_until(ms(5000), "it has stopped", |world| {
+            world.broker(id).is_none()
+        });
         assert_eq!(fired_timers(&mut bench.world), [], "{id}");
         bench.world.start(id);
         bench.ready();
@@ -342,7 +416,10 @@ fn a_reset_begins_by_serving_the_requests_that_wait() {
     assert!(world.pop_inbox().is_none());
 
     let held_at = world.now();
-    world.broker_mut(BrokerId(1)).unwrap().hold_clients(held_at, Some(Vec::new()));
+    world
+        .broker_mut(BrokerId(1))
+        .unwrap()
+        .hold_clients(held_at, Some(Vec::new()));
     // Any input makes the simulator collect the broker's outputs.
     world.connect(BrokerId(1));
     session.receive(world, ApiKey::Metadata, 12);
@@ -359,7 +436,9 @@ fn errors_of_transactions(has_test_profile: bool) -> Vec<i16> {
     }
 
     let id = TransactionalId("billing".into());
-    let find = FindCoordinatorRequest::default().with_key("billing".into()).with_key_type(1);
+    let find = FindCoordinatorRequest::default()
+        .with_key("billing".into())
+        .with_key_type(1);
     let Response::FindCoordinator(found) =
         Session::open(world, BrokerId(1), "tabmq").ask(world, 3, find.into())
     else {
@@ -392,8 +471,12 @@ fn errors_of_transactions(has_test_profile: bool) -> Vec<i16> {
     let mut session = Session::open(world, coordinator, "other");
     let mut errors = Vec::new();
     for _ in 0..5 {
-        let Response::AddPartitionsToTxn(added) = session.ask(world, 3, add.clone().into()) else { panic!() };
-        errors.push(added.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code);
+        let Response::AddPartitionsToTxn(added) = session.ask(world, 3, add.clone().into()) else {
+            panic!()
+        };
+        errors.push(
+            added.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code,
+        );
         session.ask(world, 3, end.clone().into());
     }
     errors

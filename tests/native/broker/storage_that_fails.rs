@@ -22,7 +22,9 @@ fn commit(bench: &mut Bench, broker: BrokerId, offset: i64) -> Option<ErrorCode>
         .with_group_id(GroupId(StrBytes::from_static_str("readers")))
         .with_generation_id_or_member_epoch(-1)
         .with_topics(vec![topic]);
-    let Response::OffsetCommit(response) = bench.ask(broker, 8, request.into()) else { panic!() };
+    let Response::OffsetCommit(response) = bench.ask(broker, 8, request.into()) else {
+        panic!()
+    };
     ErrorCode::try_from_code(response.topics[0].partitions[0].error_code)
 }
 
@@ -32,7 +34,12 @@ fn coordinated(bench: &mut Bench) -> BrokerId {
     for _ in 0..100 {
         let request = FindCoordinatorRequest::default().with_coordinator_keys(vec![key.clone()]);
         bench.ask(BROKER, 4, request.into());
-        if let Some(broker) = bench.world.ids().into_iter().find(|id| commit(bench, *id, 1).is_none()) {
+        if let Some(broker) = bench
+            .world
+            .ids()
+            .into_iter()
+            .find(|id| commit(bench, *id, 1).is_none())
+        {
             return broker;
         }
         bench.world.run_for(Duration::from_millis(50));
@@ -46,7 +53,11 @@ fn a_commit_whose_write_fails_is_answered_at_once_and_the_next_one_works() {
     bench.ready();
     bench.create_topic_through(BROKER, "t", 1, 1);
     coordinated(&mut bench);
-    bench.world.storage_mut(BROKER).unwrap().fail_writes(Some(IoError::QuotaExceeded));
+    bench
+        .world
+        .storage_mut(BROKER)
+        .unwrap()
+        .fail_writes(Some(IoError::QuotaExceeded));
     let asked = bench.world.now();
     let error = commit(&mut bench, BROKER, 2).expect("an error");
     assert!(error.is_retriable(), "{error}");
@@ -62,8 +73,12 @@ const BROKERS: [BrokerId; 3] = [BrokerId(1), BrokerId(2), BrokerId(3)];
 fn delete_topic(bench: &mut Bench, name: &'static str) {
     let topic = delete_topics_request::DeleteTopicState::default()
         .with_name(Some(TopicName(StrBytes::from_static_str(name))));
-    let request = DeleteTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(5000);
-    let Response::DeleteTopics(response) = bench.ask(BROKER, 6, request.into()) else { panic!() };
+    let request = DeleteTopicsRequest::default()
+        .with_topics(vec![topic])
+        .with_timeout_ms(5000);
+    let Response::DeleteTopics(response) = bench.ask(BROKER, 6, request.into()) else {
+        panic!()
+    };
     assert_eq!(response.responses[0].error_code, 0);
 }
 
@@ -83,7 +98,10 @@ fn with_records() -> Bench {
 }
 
 fn stored(bench: &mut Bench) -> usize {
-    BROKERS.iter().map(|id| bench.world.storage_mut(*id).unwrap().size_bytes()).sum()
+    BROKERS
+        .iter()
+        .map(|id| bench.world.storage_mut(*id).unwrap().size_bytes())
+        .sum()
 }
 
 #[test]
@@ -92,12 +110,19 @@ fn a_topic_is_deleted_whichever_write_of_its_deletion_finds_the_quota_reached() 
         let mut bench = with_records();
         let before = stored(&mut bench);
         for id in BROKERS {
-            bench.world.storage_mut(id).unwrap().fill_after(Some(writes));
+            bench
+                .world
+                .storage_mut(id)
+                .unwrap()
+                .fill_after(Some(writes));
         }
         delete_topic(&mut bench, "old");
         bench.world.run_for(Duration::from_secs(3));
         let after = stored(&mut bench);
-        assert!(after + 250_000 < before, "full after {writes} writes: {before} bytes, and {after} now");
+        assert!(
+            after + 250_000 < before,
+            "full after {writes} writes: {before} bytes, and {after} now"
+        );
     }
 }
 
@@ -118,12 +143,25 @@ fn with_the_quota_reached_records_are_refused_and_groups_and_the_controller_go_o
     }
     assert_eq!(commit(&mut bench, coordinator, 4), None);
     bench.create_topic_through(BROKER, "another", 1, 3);
-    assert_eq!(bench.world.broker(BROKER).unwrap().quorum().epoch(), epoch, "the controller stays");
-    assert!(BROKERS.iter().any(|id| bench.world.storage_mut(*id).unwrap().is_full()));
+    assert_eq!(
+        bench.world.broker(BROKER).unwrap().quorum().epoch(),
+        epoch,
+        "the controller stays"
+    );
+    assert!(
+        BROKERS
+            .iter()
+            .any(|id| bench.world.storage_mut(*id).unwrap().is_full())
+    );
     delete_topic(&mut bench, "old");
     bench.world.run_for(Duration::from_secs(3));
     let leader = bench.leader("t", 0);
-    assert_eq!(bench.try_produce(leader, "t", 0, b"there is room again", -1).0, 0);
+    assert_eq!(
+        bench
+            .try_produce(leader, "t", 0, b"there is room again", -1)
+            .0,
+        0
+    );
 }
 
 /// In a browser each of these writes would take a part of the reserve.
@@ -134,7 +172,10 @@ fn producers_that_go_on_while_the_quota_is_reached_cause_no_writes() {
         bench.world.storage_mut(id).unwrap().fill_after(Some(1));
     }
     let writes = |bench: &mut Bench| -> u64 {
-        BROKERS.iter().map(|id| bench.world.storage_mut(*id).unwrap().writes()).sum()
+        BROKERS
+            .iter()
+            .map(|id| bench.world.storage_mut(*id).unwrap().writes())
+            .sum()
     };
     let refused_for = |bench: &mut Bench, rounds| {
         let before = writes(bench);
@@ -152,5 +193,8 @@ fn producers_that_go_on_while_the_quota_is_reached_cause_no_writes() {
         writes(&mut bench) - before
     };
     let refused = refused_for(&mut bench, 200);
-    assert!(refused <= idle + 5, "{refused} writes, and {idle} without producers");
+    assert!(
+        refused <= idle + 5,
+        "{refused} writes, and {idle} without producers"
+    );
 }

@@ -16,21 +16,35 @@ const HOUR: Duration = Duration::from_secs(3600);
 
 fn produce(value: &str, acks: i16) -> Request {
     let mut builder = BatchBuilder::new(BatchOptions::default());
-    builder.push(support::START.as_timestamp(), None, Some(value.as_bytes()), &[]);
+    builder.push(
+        support::START.as_timestamp(),
+        None,
+        Some(value.as_bytes()),
+        &[],
+    );
     let data = produce_request::PartitionProduceData::default().with_records(Some(builder.build()));
     let topic = produce_request::TopicProduceData::default()
         .with_name(TopicName(StrBytes::from_static_str("orders")))
         .with_partition_data(vec![data]);
-    ProduceRequest::default().with_acks(acks).with_timeout_ms(30_000).with_topic_data(vec![topic]).into()
+    ProduceRequest::default()
+        .with_acks(acks)
+        .with_timeout_ms(30_000)
+        .with_topic_data(vec![topic])
+        .into()
 }
 
 fn fetch() -> Request {
-    let partition =
-        fetch_request::FetchPartition::default().with_fetch_offset(0).with_partition_max_bytes(1 << 20);
+    let partition = fetch_request::FetchPartition::default()
+        .with_fetch_offset(0)
+        .with_partition_max_bytes(1 << 20);
     let topic = fetch_request::FetchTopic::default()
         .with_topic(TopicName(StrBytes::from_static_str("orders")))
         .with_partitions(vec![partition]);
-    FetchRequest::default().with_min_bytes(1).with_max_bytes(1 << 20).with_topics(vec![topic]).into()
+    FetchRequest::default()
+        .with_min_bytes(1)
+        .with_max_bytes(1 << 20)
+        .with_topics(vec![topic])
+        .into()
 }
 
 /// Opens a connection.
@@ -69,17 +83,27 @@ fn errors(bench: &mut Bench, conn: ClientConn, asked: &[(Request, i16)]) -> Vec<
             });
         }
         if found.len() < asked.len() {
-            assert!(bench.world.step(until), "{} of {} answers", found.len(), asked.len());
+            assert!(
+                bench.world.step(until),
+                "{} of {} answers",
+                found.len(),
+                asked.len()
+            );
         }
     }
     found
 }
 
 fn paused_for(bench: &Bench, broker: BrokerId) -> Option<u64> {
-    bench.world.events().iter().rev().find_map(|(_, id, event)| match event {
-        ClusterEvent::Paused { for_ms } if *id == broker => Some(*for_ms),
-        _ => None,
-    })
+    bench
+        .world
+        .events()
+        .iter()
+        .rev()
+        .find_map(|(_, id, event)| match event {
+            ClusterEvent::Paused { for_ms } if *id == broker => Some(*for_ms),
+            _ => None,
+        })
 }
 
 /// A cluster of three brokers with one partition, its leader, and a connection to the leader.
@@ -98,8 +122,12 @@ fn bench() -> (Bench, BrokerId, ClientConn) {
 fn a_leader_frozen_for_an_hour_acknowledges_none_of_the_waiting_requests() {
     let (mut bench, old, conn) = bench();
     bench.world.pause(old);
-    let asked =
-        [(produce("lost-1", 1), 9), (produce("lost-all", -1), 9), (fetch(), 11), (produce("lost-2", 1), 9)];
+    let asked = [
+        (produce("lost-1", 1), 9),
+        (produce("lost-all", -1), 9),
+        (fetch(), 11),
+        (produce("lost-2", 1), 9),
+    ];
     for (request, version) in &asked {
         send(&mut bench, conn, *version, request);
     }
@@ -108,13 +136,23 @@ fn a_leader_frozen_for_an_hour_acknowledges_none_of_the_waiting_requests() {
     assert_ne!(new, old);
     bench.produce(new, "orders", 0, b"second");
     bench.world.resume(old);
-    assert_eq!(errors(&mut bench, conn, &asked), [ErrorCode::NotLeaderOrFollower.code(); 4]);
+    assert_eq!(
+        errors(&mut bench, conn, &asked),
+        [ErrorCode::NotLeaderOrFollower.code(); 4]
+    );
     assert!(paused_for(&bench, old).is_some_and(|ms| ms > 3_500_000));
     bench.settled("orders", 1, 3);
     let leader = bench.leader("orders", 0);
-    assert_eq!(bench.fetch(leader, "orders", 0), [b"first".to_vec(), b"second".to_vec()]);
+    assert_eq!(
+        bench.fetch(leader, "orders", 0),
+        [b"first".to_vec(), b"second".to_vec()]
+    );
     let again = bench.try_produce(old, "orders", 0, b"third", 1).0;
-    let expected = if leader == old { 0 } else { ErrorCode::NotLeaderOrFollower.code() };
+    let expected = if leader == old {
+        0
+    } else {
+        ErrorCode::NotLeaderOrFollower.code()
+    };
     assert_eq!(again, expected);
 }
 
@@ -123,7 +161,12 @@ fn a_leader_cut_off_after_an_hour_acknowledges_nothing_until_it_reaches_the_othe
     let (mut bench, old, conn) = bench();
     bench.world.pause(old);
     bench.world.run_for(HOUR);
-    let others: Vec<BrokerId> = bench.world.ids().into_iter().filter(|id| *id != old).collect();
+    let others: Vec<BrokerId> = bench
+        .world
+        .ids()
+        .into_iter()
+        .filter(|id| *id != old)
+        .collect();
     for other in &others {
         bench.world.set_cut(old, *other, true);
         bench.world.set_cut(*other, old, true);
@@ -133,10 +176,16 @@ fn a_leader_cut_off_after_an_hour_acknowledges_nothing_until_it_reaches_the_othe
     for (request, version) in &asked {
         send(&mut bench, conn, *version, request);
     }
-    assert_eq!(errors(&mut bench, conn, &asked), [ErrorCode::NotLeaderOrFollower.code(); 2]);
+    assert_eq!(
+        errors(&mut bench, conn, &asked),
+        [ErrorCode::NotLeaderOrFollower.code(); 2]
+    );
     bench.world.run_for(Duration::from_secs(20));
     send(&mut bench, conn, 9, &asked[0].0);
-    assert_eq!(errors(&mut bench, conn, &asked[..1]), [ErrorCode::NotLeaderOrFollower.code()]);
+    assert_eq!(
+        errors(&mut bench, conn, &asked[..1]),
+        [ErrorCode::NotLeaderOrFollower.code()]
+    );
     for other in &others {
         bench.world.set_cut(old, *other, false);
         bench.world.set_cut(*other, old, false);
@@ -144,7 +193,10 @@ fn a_leader_cut_off_after_an_hour_acknowledges_nothing_until_it_reaches_the_othe
     bench.settled("orders", 1, 3);
     let leader = bench.leader("orders", 0);
     bench.produce(leader, "orders", 0, b"second");
-    assert_eq!(bench.fetch(leader, "orders", 0), [b"first".to_vec(), b"second".to_vec()]);
+    assert_eq!(
+        bench.fetch(leader, "orders", 0),
+        [b"first".to_vec(), b"second".to_vec()]
+    );
 }
 
 #[test]
@@ -164,14 +216,23 @@ fn a_cluster_that_was_frozen_as_a_whole_continues() {
         bench.try_produce(leader, "orders", 0, b"second", -1).0 == 0
     };
     while !leads(&mut bench) {
-        assert!(bench.world.now().since(before) < Duration::from_secs(5), "it does not go on");
+        assert!(
+            bench.world.now().since(before) < Duration::from_secs(5),
+            "it does not go on"
+        );
         bench.world.run_for(Duration::from_millis(50));
     }
     bench.ready();
     bench.settled("orders", 1, 3);
     let now = bench.leader("orders", 0);
-    assert_eq!(bench.fetch(now, "orders", 0), [b"first".to_vec(), b"second".to_vec()]);
-    assert!(ids.iter().all(|id| paused_for(&bench, *id).is_some()), "leader was {leader}");
+    assert_eq!(
+        bench.fetch(now, "orders", 0),
+        [b"first".to_vec(), b"second".to_vec()]
+    );
+    assert!(
+        ids.iter().all(|id| paused_for(&bench, *id).is_some()),
+        "leader was {leader}"
+    );
 }
 
 #[test]

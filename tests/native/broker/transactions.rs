@@ -50,11 +50,18 @@ fn cluster() -> Bench {
 
 fn coordinator(bench: &mut Bench, key_type: i8, key: &str) -> BrokerId {
     for _ in 0..200 {
-        let request =
-            FindCoordinatorRequest::default().with_key_type(key_type).with_coordinator_keys(vec![text(key)]);
-        let running = bench.world.ids().into_iter().find(|id| bench.world.broker(*id).is_some());
+        let request = FindCoordinatorRequest::default()
+            .with_key_type(key_type)
+            .with_coordinator_keys(vec![text(key)]);
+        let running = bench
+            .world
+            .ids()
+            .into_iter()
+            .find(|id| bench.world.broker(*id).is_some());
         let broker = running.expect("a broker runs");
-        let Response::FindCoordinator(found) = bench.ask(broker, 6, request.into()) else { panic!() };
+        let Response::FindCoordinator(found) = bench.ask(broker, 6, request.into()) else {
+            panic!()
+        };
         let found = &found.coordinators[0];
         let node = BrokerId(found.node_id.0);
         if found.error_code == 0 && bench.world.broker(node).is_some() {
@@ -96,10 +103,19 @@ impl Producer {
             let Response::InitProducerId(answer) = bench.ask(coordinator, 5, request.into()) else {
                 panic!()
             };
-            (answer.error_code, (answer.producer_id.0, answer.producer_epoch))
+            (
+                answer.error_code,
+                (answer.producer_id.0, answer.producer_epoch),
+            )
         });
         assert_eq!(code, 0);
-        Producer { client, coordinator, id, epoch, sequences: [0; 2] }
+        Producer {
+            client,
+            coordinator,
+            id,
+            epoch,
+            sequences: [0; 2],
+        }
     }
 
     /// Sends one record. Returns the error.
@@ -123,7 +139,8 @@ impl Producer {
             .with_v3_and_below_producer_epoch(self.epoch)
             .with_v3_and_below_topics(vec![topic]);
         let asked = patiently(bench, |bench| {
-            let Response::AddPartitionsToTxn(answer) = bench.ask(self.coordinator, 3, request.clone().into())
+            let Response::AddPartitionsToTxn(answer) =
+                bench.ask(self.coordinator, 3, request.clone().into())
             else {
                 panic!()
             };
@@ -134,18 +151,35 @@ impl Producer {
     }
 
     fn produce(&mut self, bench: &mut Bench, partition: usize, value: &str) -> i16 {
-        patiently(bench, |bench| (self.produce_once(bench, partition, value), ())).0
+        patiently(bench, |bench| {
+            (self.produce_once(bench, partition, value), ())
+        })
+        .0
     }
 
     fn produce_version(&self) -> i16 {
         if self.client == Client::Old { 9 } else { 12 }
     }
 
-    fn produce_request(&self, bench: &Bench, partition: usize, sequence: i32, value: &str) -> Request {
+    fn produce_request(
+        &self,
+        bench: &Bench,
+        partition: usize,
+        sequence: i32,
+        value: &str,
+    ) -> Request {
         let producer = Some((self.id.into(), ProducerEpoch(self.epoch), sequence));
-        let mut batch =
-            BatchBuilder::new(BatchOptions { producer, transactional: true, ..BatchOptions::default() });
-        batch.push(bench.world.now().as_timestamp(), None, Some(value.as_bytes()), &[]);
+        let mut batch = BatchBuilder::new(BatchOptions {
+            producer,
+            transactional: true,
+            ..BatchOptions::default()
+        });
+        batch.push(
+            bench.world.now().as_timestamp(),
+            None,
+            Some(value.as_bytes()),
+            &[],
+        );
         let data = produce_request::PartitionProduceData::default()
             .with_index(partition as i32)
             .with_records(Some(batch.build()));
@@ -163,7 +197,9 @@ impl Producer {
     fn produce_once(&mut self, bench: &mut Bench, partition: usize, value: &str) -> i16 {
         let request = self.produce_request(bench, partition, self.sequences[partition], value);
         let leader = bench.leader(TOPIC, partition as i32);
-        let Response::Produce(answer) = bench.ask(leader, self.produce_version(), request) else { panic!() };
+        let Response::Produce(answer) = bench.ask(leader, self.produce_version(), request) else {
+            panic!()
+        };
         let code = answer.responses[0].partition_responses[0].error_code;
         let of_coordinators = [
             ErrorCode::CoordinatorLoadInProgress,
@@ -172,7 +208,10 @@ impl Producer {
             ErrorCode::NetworkException,
         ];
         // Clients would not repeat the request.
-        assert!(of_coordinators.iter().all(|error| error.code() != code), "{code}");
+        assert!(
+            of_coordinators.iter().all(|error| error.code() != code),
+            "{code}"
+        );
         self.sequences[partition] += i32::from(code == 0);
         code
     }
@@ -211,7 +250,8 @@ impl Producer {
             .with_topics(vec![topic]);
         let version = if self.client == Client::Old { 3 } else { 5 };
         patiently(bench, |bench| {
-            let Response::TxnOffsetCommit(answer) = bench.ask(coordinator, version, request.clone().into())
+            let Response::TxnOffsetCommit(answer) =
+                bench.ask(coordinator, version, request.clone().into())
             else {
                 panic!()
             };
@@ -229,14 +269,21 @@ impl Producer {
             .with_producer_epoch(self.epoch)
             .with_committed(commit);
         let (code, next) = patiently(bench, |bench| {
-            let Response::EndTxn(answer) = bench.ask(self.coordinator, version, request.clone().into())
+            let Response::EndTxn(answer) =
+                bench.ask(self.coordinator, version, request.clone().into())
             else {
                 panic!()
             };
-            (answer.error_code, (answer.producer_id.0, answer.producer_epoch))
+            (
+                answer.error_code,
+                (answer.producer_id.0, answer.producer_epoch),
+            )
         });
         if code == 0 && self.client == Client::New {
-            assert!(next.1 > self.epoch, "each transaction has an epoch of its own");
+            assert!(
+                next.1 > self.epoch,
+                "each transaction has an epoch of its own"
+            );
             (self.id, self.epoch) = next;
             self.sequences = [0; 2];
         }
@@ -251,7 +298,10 @@ fn read(bench: &mut Bench, partition: i32, committed: bool) -> Vec<String> {
         true => bench.fetch_committed(leader, TOPIC, partition),
         false => bench.fetch(leader, TOPIC, partition),
     };
-    values.into_iter().map(|value| String::from_utf8(value).unwrap()).collect()
+    values
+        .into_iter()
+        .map(|value| String::from_utf8(value).unwrap())
+        .collect()
 }
 
 fn committed_offset(bench: &mut Bench, stable: bool) -> (i16, i64) {
@@ -262,8 +312,12 @@ fn committed_offset(bench: &mut Bench, stable: bool) -> (i16, i64) {
     let group = offset_fetch_request::OffsetFetchRequestGroup::default()
         .with_group_id(text(GROUP).into())
         .with_topics(Some(vec![topic]));
-    let request = OffsetFetchRequest::default().with_groups(vec![group]).with_require_stable(stable);
-    let Response::OffsetFetch(answer) = bench.ask(coordinator, 8, request.into()) else { panic!() };
+    let request = OffsetFetchRequest::default()
+        .with_groups(vec![group])
+        .with_require_stable(stable);
+    let Response::OffsetFetch(answer) = bench.ask(coordinator, 8, request.into()) else {
+        panic!()
+    };
     let partition = &answer.groups[0].topics[0].partitions[0];
     (partition.error_code, partition.committed_offset)
 }
@@ -277,10 +331,17 @@ fn a_transaction_becomes_visible_as_a_whole_when_it_is_committed_and_never_when_
         let mut producer = Producer::start(&mut bench, client);
         for (round, commit) in [(1, true), (2, false), (3, true)] {
             for partition in [0, 1] {
-                assert_eq!(producer.send(&mut bench, partition, &format!("{round}")), 0, "{client:?}");
+                assert_eq!(
+                    producer.send(&mut bench, partition, &format!("{round}")),
+                    0,
+                    "{client:?}"
+                );
             }
             let before = read(&mut bench, 0, true);
-            assert!(!before.contains(&format!("{round}")), "{client:?}: {before:?}");
+            assert!(
+                !before.contains(&format!("{round}")),
+                "{client:?}: {before:?}"
+            );
             assert!(read(&mut bench, 0, false).contains(&format!("{round}")));
             assert_eq!(producer.end(&mut bench, commit), 0);
             bench.world.run_for(Duration::from_secs(1));
@@ -299,9 +360,18 @@ fn a_new_producer_fences_the_last_one_and_aborts_its_transaction() {
         let mut zombie = Producer::start(&mut bench, client);
         assert_eq!(zombie.send(&mut bench, 0, "zombie"), 0);
         let mut producer = Producer::start(&mut bench, client);
-        assert_eq!((producer.id, producer.epoch > zombie.epoch), (zombie.id, true));
-        let fenced = [ErrorCode::InvalidProducerEpoch.code(), ErrorCode::ProducerFenced.code()];
-        assert!(fenced.contains(&zombie.send(&mut bench, 0, "late")), "{client:?}");
+        assert_eq!(
+            (producer.id, producer.epoch > zombie.epoch),
+            (zombie.id, true)
+        );
+        let fenced = [
+            ErrorCode::InvalidProducerEpoch.code(),
+            ErrorCode::ProducerFenced.code(),
+        ];
+        assert!(
+            fenced.contains(&zombie.send(&mut bench, 0, "late")),
+            "{client:?}"
+        );
         assert!(fenced.contains(&zombie.end(&mut bench, true)));
         assert_eq!(producer.send(&mut bench, 0, "new"), 0);
         assert_eq!(producer.end(&mut bench, true), 0);
@@ -317,7 +387,11 @@ fn a_transaction_that_takes_longer_than_its_timeout_is_aborted() {
         let mut producer = Producer::start(&mut bench, client);
         assert_eq!(producer.send(&mut bench, 0, "slow"), 0);
         bench.produce(bench.leader(TOPIC, 0), TOPIC, 0, b"plain");
-        assert_eq!(read(&mut bench, 0, true), Vec::<String>::new(), "the open transaction is before it");
+        assert_eq!(
+            read(&mut bench, 0, true),
+            Vec::<String>::new(),
+            "the open transaction is before it"
+        );
         bench.world.run_for(Duration::from_secs(11));
         assert_eq!(read(&mut bench, 0, true), ["plain"], "{client:?}");
         assert_ne!(producer.end(&mut bench, true), 0);
@@ -334,7 +408,10 @@ fn offsets_sent_to_a_transaction_are_committed_with_it() {
             assert_eq!(producer.send(&mut bench, 0, "out"), 0);
             assert_eq!(producer.send_offset(&mut bench, offset), 0, "{client:?}");
             assert_eq!(committed_offset(&mut bench, false), before);
-            assert_eq!(committed_offset(&mut bench, true), (ErrorCode::UnstableOffsetCommit.code(), -1));
+            assert_eq!(
+                committed_offset(&mut bench, true),
+                (ErrorCode::UnstableOffsetCommit.code(), -1)
+            );
             assert_eq!(producer.end(&mut bench, commit), 0);
             bench.world.run_for(Duration::from_secs(1));
             assert_eq!(committed_offset(&mut bench, true), (0, then), "{client:?}");
@@ -347,7 +424,10 @@ fn records_of_a_transaction_that_does_not_have_the_partition_are_refused() {
     let mut bench = cluster();
     let mut producer = Producer::start(&mut bench, Client::Old);
     // This version of Produce does not know TRANSACTION_ABORTABLE.
-    assert_eq!(producer.produce(&mut bench, 0, "stray"), ErrorCode::InvalidTxnState.code());
+    assert_eq!(
+        producer.produce(&mut bench, 0, "stray"),
+        ErrorCode::InvalidTxnState.code()
+    );
     assert_eq!(read(&mut bench, 0, false), Vec::<String>::new());
 }
 
@@ -392,13 +472,20 @@ fn a_producer_goes_on_when_the_coordinator_fails_in_the_middle_of_a_transaction(
         let mut bench = cluster();
         let mut producer = Producer::start(&mut bench, client);
         let failing = producer.coordinator;
-        let of_another = |bench: &Bench, partition: &usize| bench.leader(TOPIC, *partition as i32) != failing;
-        let partition = (0..2).find(|partition| of_another(&bench, partition)).expect("two leaders");
+        let of_another =
+            |bench: &Bench, partition: &usize| bench.leader(TOPIC, *partition as i32) != failing;
+        let partition = (0..2)
+            .find(|partition| of_another(&bench, partition))
+            .expect("two leaders");
         if client == Client::Old {
             assert_eq!(producer.add_partition(&mut bench, partition as i32), 0);
         }
         bench.world.crash(failing);
-        assert_eq!(producer.produce(&mut bench, partition, "kept"), 0, "{client:?}");
+        assert_eq!(
+            producer.produce(&mut bench, partition, "kept"),
+            0,
+            "{client:?}"
+        );
         producer.coordinator = coordinator(&mut bench, 1, ID);
         assert_eq!(producer.end(&mut bench, true), 0);
         bench.world.run_for(Duration::from_secs(1));
@@ -415,9 +502,16 @@ fn a_transaction_ends_in_a_topic_that_its_coordinator_hears_of_late() {
         let is_voter = |id: &BrokerId| id.0 <= 3;
         let image = bench.world.broker(producer.coordinator)?.image();
         let (_, states) = image.topic_named(&"__transaction_state".into())?;
-        let led = states.partitions.values().filter(|state| state.leader == Some(producer.coordinator));
+        let led = states
+            .partitions
+            .values()
+            .filter(|state| state.leader == Some(producer.coordinator));
         let replicas: Vec<BrokerId> = led.flat_map(|state| state.replicas.clone()).collect();
-        let controller = bench.world.broker(producer.coordinator)?.quorum().leader()?;
+        let controller = bench
+            .world
+            .broker(producer.coordinator)?
+            .quorum()
+            .leader()?;
         (!is_voter(&producer.coordinator) && !replicas.contains(&controller))
             .then_some((bench, producer, controller))
     });
@@ -425,8 +519,8 @@ fn a_transaction_ends_in_a_topic_that_its_coordinator_hears_of_late() {
     // The coordinator gets no more metadata, but it can still write its own topic.
     bench.world.set_cut(controller, producer.coordinator, true);
     let leader = BrokerId(controller.0 % 3 + 1);
-    let replicas =
-        create_topics_request::CreatableReplicaAssignment::default().with_broker_ids(vec![leader.0.into()]);
+    let replicas = create_topics_request::CreatableReplicaAssignment::default()
+        .with_broker_ids(vec![leader.0.into()]);
     let topic = create_topics_request::CreatableTopic::default()
         .with_name(name(TOPIC))
         .with_num_partitions(-1)
@@ -435,13 +529,20 @@ fn a_transaction_ends_in_a_topic_that_its_coordinator_hears_of_late() {
     bench.ask(
         leader,
         7,
-        CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(5000).into(),
+        CreateTopicsRequest::default()
+            .with_topics(vec![topic])
+            .with_timeout_ms(5000)
+            .into(),
     );
     bench.world.run_for(Duration::from_millis(50));
 
     let early = producer.produce_once(&mut bench, 0, "kept");
     if early != 0 {
-        assert_eq!(early, ErrorCode::NotEnoughReplicas.code(), "every client tries again after this error");
+        assert_eq!(
+            early,
+            ErrorCode::NotEnoughReplicas.code(),
+            "every client tries again after this error"
+        );
         bench.world.set_cut(controller, producer.coordinator, false);
         bench.world.run_for(Duration::from_secs(5));
         producer.coordinator = coordinator(&mut bench, 1, ID);
@@ -471,7 +572,9 @@ fn an_operator_aborts_a_transaction_in_one_partition() {
         .with_topics(vec![topic]);
     let mut write = |version, marker| {
         let request = WriteTxnMarkersRequest::default().with_markers(vec![marker]);
-        let Response::WriteTxnMarkers(answer) = bench.ask(leader, version, request.into()) else { panic!() };
+        let Response::WriteTxnMarkers(answer) = bench.ask(leader, version, request.into()) else {
+            panic!()
+        };
         answer.markers[0].topics[0].partitions[0].error_code
     };
     // A late marker of the transaction before has the epoch of this one.
@@ -488,7 +591,9 @@ fn an_id_without_a_transaction_is_listed_with_the_long_ones_as_by_kafka() {
     let coordinator = producer.coordinator;
     let listed = |bench: &mut Bench| {
         let request = ListTransactionsRequest::default().with_duration_filter(600_000);
-        let Response::ListTransactions(answer) = bench.ask(coordinator, 1, request.into()) else { panic!() };
+        let Response::ListTransactions(answer) = bench.ask(coordinator, 1, request.into()) else {
+            panic!()
+        };
         answer.transaction_states.len()
     };
     assert_eq!(listed(&mut bench), 1);
@@ -510,11 +615,19 @@ fn batches_that_are_sent_without_waiting_keep_their_order() {
             let requests = sequences
                 .map(|sequence| producer.produce_request(&bench, partition, sequence, "x"))
                 .collect();
-            bench.ask_all(bench.leader(TOPIC, partition as i32), producer.produce_version(), requests);
+            bench.ask_all(
+                bench.leader(TOPIC, partition as i32),
+                producer.produce_version(),
+                requests,
+            );
             producer.sequences[partition] += 30;
             assert_eq!(producer.end(&mut bench, true), 0);
         }
-        assert_eq!([0, 1].map(|partition| read(&mut bench, partition, false).len()), [90, 90], "{client:?}");
+        assert_eq!(
+            [0, 1].map(|partition| read(&mut bench, partition, false).len()),
+            [90, 90],
+            "{client:?}"
+        );
     }
 }
 
@@ -523,9 +636,18 @@ fn a_later_batch_does_not_take_the_place_of_a_refused_first_one() {
     let mut bench = cluster();
     let mut producer = Producer::start(&mut bench, Client::Old);
     assert_ne!(producer.produce(&mut bench, 0, "first"), 0);
-    let mut ahead = Producer { sequences: [1, 0], ..producer.clone() };
-    assert_eq!(ahead.send(&mut bench, 0, "second"), ErrorCode::OutOfOrderSequenceNumber.code());
-    assert_eq!(["first", "second"].map(|value| producer.send(&mut bench, 0, value)), [0, 0]);
+    let mut ahead = Producer {
+        sequences: [1, 0],
+        ..producer.clone()
+    };
+    assert_eq!(
+        ahead.send(&mut bench, 0, "second"),
+        ErrorCode::OutOfOrderSequenceNumber.code()
+    );
+    assert_eq!(
+        ["first", "second"].map(|value| producer.send(&mut bench, 0, value)),
+        [0, 0]
+    );
 }
 
 #[test]

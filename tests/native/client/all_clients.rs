@@ -11,24 +11,32 @@ use super::rig::*;
 fn every_call_ends_by_its_deadline_when_all_brokers_are_down() {
     for up_first in [false, true] {
         let mut rig = Rig::with_topic(6, 3);
-        let producer = rig.producer(ProducerOptions { delivery_timeout: ms(5000), ..producer_options() });
+        let producer = rig.producer(ProducerOptions {
+            delivery_timeout: ms(5000),
+            ..producer_options()
+        });
         let admin = rig.admin();
         let mut reader = Reader::start(&mut rig, consumer_options("a", Assignor::Range));
         if up_first {
             let mut load = Load::new(rig.producer(producer_options()));
             run_all(&mut rig, Some(&mut load), &mut [&mut reader], ms(3000));
-            rig.answer(&producer, send(vec![record("a", "a:1")]), ms(3000)).unwrap();
+            rig.answer(&producer, send(vec![record("a", "a:1")]), ms(3000))
+                .unwrap();
         }
         for id in rig.bench.world.ids() {
             rig.bench.world.crash(id);
         }
         let at = rig.now();
-        let turns =
-            |reader: &Reader| producer.look().turns + admin.look().turns + reader.consumer.look().turns;
+        let turns = |reader: &Reader| {
+            producer.look().turns + admin.look().turns + reader.consumer.look().turns
+        };
         let before = turns(&reader);
         let world = &mut rig.bench.world;
         producer.call(world, send(vec![record("a", "a:1")]));
-        producer.call(world, send_to("other", vec![record("a", "a:1")], 1, Some(ms(1000))));
+        producer.call(
+            world,
+            send_to("other", vec![record("a", "a:1")], 1, Some(ms(1000))),
+        );
         producer.call(world, ProducerCall::Partitions(TopicName::from("third")));
         admin.call(world, AdminCall::ListGroups);
         admin.call(world, AdminCall::DescribeCluster);
@@ -42,11 +50,24 @@ fn every_call_ends_by_its_deadline_when_all_brokers_are_down() {
             },
         );
         admin.call(world, AdminCall::DeleteGroups(vec!["x".to_owned()]));
-        reader.consumer.call(world, ConsumerCall::Commit(vec![(TopicName::from(TOPIC), 0, 1, None)]));
-        reader.consumer.call(world, ConsumerCall::Poll { batches_max: 1, wait: ms(500) });
+        reader.consumer.call(
+            world,
+            ConsumerCall::Commit(vec![(TopicName::from(TOPIC), 0, 1, None)]),
+        );
+        reader.consumer.call(
+            world,
+            ConsumerCall::Poll {
+                batches_max: 1,
+                wait: ms(500),
+            },
+        );
         // A client takes a turn at most every 5 ms.
         rig.run_for(ms(5005));
-        assert_eq!(producer.look().unanswered().len(), 1, "the count waits for the request timeout");
+        assert_eq!(
+            producer.look().unanswered().len(),
+            1,
+            "the count waits for the request timeout"
+        );
         rig.run_for(ms(5005));
         assert!(producer.look().unanswered().is_empty());
         assert!(admin.look().unanswered().is_empty());
@@ -58,13 +79,17 @@ fn every_call_ends_by_its_deadline_when_all_brokers_are_down() {
             assert!(error.retriable(), "{error:?}");
         }
         for (when, _, result) in admin.take_replies() {
-            assert!(matches!(result.unwrap_err().kind, FailureKind::Connection | FailureKind::Timeout));
+            assert!(matches!(
+                result.unwrap_err().kind,
+                FailureKind::Connection | FailureKind::Timeout
+            ));
             assert_eq!(when.since(at), ms(10_000));
         }
         rig.answer(&producer, ProducerCall::Close, ms(10)).unwrap();
         // Closing waits for handlers: this one finishes what it was given.
         reader.turn(&mut rig.bench.world);
-        rig.answer(&reader.consumer, ConsumerCall::Close, ms(5010)).unwrap();
+        rig.answer(&reader.consumer, ConsumerCall::Close, ms(5010))
+            .unwrap();
         rig.answer(&admin, AdminCall::Close, ms(10)).unwrap();
         let before = turns(&reader);
         rig.run_for(ms(10_000));
@@ -76,10 +101,14 @@ fn every_call_ends_by_its_deadline_when_all_brokers_are_down() {
 fn an_idle_client_takes_few_turns() {
     let mut rig = Rig::with_topic(7, 6);
     let producer = rig.producer(producer_options());
-    rig.answer(&producer, send(vec![record("a", "a:1")]), ms(3000)).unwrap();
+    rig.answer(&producer, send(vec![record("a", "a:1")]), ms(3000))
+        .unwrap();
     let mut reader = Reader::start(&mut rig, consumer_options("a", Assignor::Range));
     run_all(&mut rig, None, &mut [&mut reader], ms(5000));
-    let poll = ConsumerCall::Poll { batches_max: 1, wait: ms(60_000) };
+    let poll = ConsumerCall::Poll {
+        batches_max: 1,
+        wait: ms(60_000),
+    };
     reader.consumer.call(&mut rig.bench.world, poll);
     let before = (producer.look().turns, reader.consumer.look().turns);
     rig.run_for(ms(20_000));
@@ -99,7 +128,12 @@ fn the_run_of_one_seed_is_the_same_twice() {
         run_all(&mut rig, Some(&mut load), &mut [&mut a, &mut b], ms(2000));
         rig.bench.world.crash(BrokerId(2));
         run_all(&mut rig, Some(&mut load), &mut [&mut a, &mut b], ms(4000));
-        let events = rig.bench.world.events().iter().map(|event| format!("{event:?}"));
+        let events = rig
+            .bench
+            .world
+            .events()
+            .iter()
+            .map(|event| format!("{event:?}"));
         let told = a
             .consumer
             .look()
@@ -108,7 +142,13 @@ fn the_run_of_one_seed_is_the_same_twice() {
             .chain(&b.consumer.look().events)
             .map(|e| format!("{e:?}"))
             .collect::<Vec<_>>();
-        (events.collect::<Vec<_>>(), load.acked_at, a.got, b.got, told)
+        (
+            events.collect::<Vec<_>>(),
+            load.acked_at,
+            a.got,
+            b.got,
+            told,
+        )
     };
     assert_eq!(run(), run());
 }
@@ -123,14 +163,35 @@ fn while_storage_is_full_producers_wait_consumers_continue_and_nothing_is_acknow
         load.finish(&mut rig);
         let acked_before = load.acked.len();
         for id in rig.bench.world.ids() {
-            rig.bench.world.storage_mut(id).unwrap().fail_writes(Some(IoError::QuotaExceeded));
+            rig.bench
+                .world
+                .storage_mut(id)
+                .unwrap()
+                .fail_writes(Some(IoError::QuotaExceeded));
         }
         load.run(&mut rig, ms(3000), ms(50));
-        assert_eq!(load.acked.len(), acked_before, "seed {seed}: acked, and not stored");
-        let without_commits = ConsumerOptions { auto_commit: None, ..consumer_options("a", Assignor::Range) };
-        let mut reader = Reader::start(&mut rig, ConsumerOptions { group_id: None, ..without_commits });
+        assert_eq!(
+            load.acked.len(),
+            acked_before,
+            "seed {seed}: acked, and not stored"
+        );
+        let without_commits = ConsumerOptions {
+            auto_commit: None,
+            ..consumer_options("a", Assignor::Range)
+        };
+        let mut reader = Reader::start(
+            &mut rig,
+            ConsumerOptions {
+                group_id: None,
+                ..without_commits
+            },
+        );
         run_all(&mut rig, None, &mut [&mut reader], ms(3000));
-        assert_eq!(reader.got.len(), acked_before, "seed {seed}: what is there is read");
+        assert_eq!(
+            reader.got.len(),
+            acked_before,
+            "seed {seed}: what is there is read"
+        );
         for id in rig.bench.world.ids() {
             rig.bench.world.storage_mut(id).unwrap().fail_writes(None);
         }

@@ -13,7 +13,11 @@ use super::rig::*;
 #[test]
 fn two_consumers_divide_the_partitions_and_one_takes_over_when_the_other_leaves() {
     for seed in 0..25 {
-        let assignor = if seed % 2 == 0 { Assignor::Range } else { Assignor::RoundRobin };
+        let assignor = if seed % 2 == 0 {
+            Assignor::Range
+        } else {
+            Assignor::RoundRobin
+        };
         let mut rig = Rig::with_topic(seed, 6);
         let producer = rig.producer(producer_options());
         let mut load = Load::new(producer);
@@ -22,7 +26,11 @@ fn two_consumers_divide_the_partitions_and_one_takes_over_when_the_other_leaves(
         assert_eq!(assigned_count(&a), 6, "seed {seed}");
         let mut b = Reader::start(&mut rig, consumer_options("b", assignor));
         run_all(&mut rig, Some(&mut load), &mut [&mut a, &mut b], ms(4000));
-        assert_eq!((assigned_count(&a), assigned_count(&b)), (3, 3), "seed {seed}");
+        assert_eq!(
+            (assigned_count(&a), assigned_count(&b)),
+            (3, 3),
+            "seed {seed}"
+        );
         let before = a.got.len();
         assert!(!b.got.is_empty(), "seed {seed}");
         // Consumer a leaves the group, in one of five ways.
@@ -31,7 +39,10 @@ fn two_consumers_divide_the_partitions_and_one_takes_over_when_the_other_leaves(
             0 | 1 => {
                 let call = a.consumer.call(&mut rig.bench.world, ConsumerCall::Close);
                 run_all(&mut rig, Some(&mut load), &mut [&mut b], ms(1500));
-                assert!(!a.consumer.look().unanswered().contains(&call), "seed {seed}: close");
+                assert!(
+                    !a.consumer.look().unanswered().contains(&call),
+                    "seed {seed}: close"
+                );
             }
             // Its page is closed: processed offsets are still committed, without waiting for a response.
             2 => {
@@ -48,7 +59,12 @@ fn two_consumers_divide_the_partitions_and_one_takes_over_when_the_other_leaves(
                 run_all(&mut rig, Some(&mut load), &mut [&mut b], ms(5000));
             }
         }
-        assert_eq!(assigned_count(&b), 6, "seed {seed}: after {:?}", rig.now().since(left_at));
+        assert_eq!(
+            assigned_count(&b),
+            6,
+            "seed {seed}: after {:?}",
+            rig.now().since(left_at)
+        );
         assert_eq!(a.got.len(), before, "seed {seed}");
         load.finish(&mut rig);
         run_all(&mut rig, None, &mut [&mut b], ms(2000));
@@ -56,12 +72,19 @@ fn two_consumers_divide_the_partitions_and_one_takes_over_when_the_other_leaves(
         if seed % 5 < 3 {
             let all: Vec<_> = a.got.iter().chain(&b.got).collect();
             let unique: BTreeSet<_> = all.iter().collect();
-            assert_eq!(all.len(), unique.len(), "seed {seed}: read twice, though nobody died");
+            assert_eq!(
+                all.len(),
+                unique.len(),
+                "seed {seed}: read twice, though nobody died"
+            );
         }
         // A new member of the group begins at the committed offsets.
         let call = b.consumer.call(&mut rig.bench.world, ConsumerCall::Close);
         rig.run_for(ms(1000));
-        assert!(!b.consumer.look().unanswered().contains(&call), "seed {seed}: close");
+        assert!(
+            !b.consumer.look().unanswered().contains(&call),
+            "seed {seed}: close"
+        );
         let mut c = Reader::start(&mut rig, consumer_options("c", assignor));
         run_all(&mut rig, None, &mut [&mut c], ms(4000));
         assert_eq!((assigned_count(&c), c.got.len()), (6, 0), "seed {seed}");
@@ -71,13 +94,28 @@ fn two_consumers_divide_the_partitions_and_one_takes_over_when_the_other_leaves(
 #[test]
 fn the_first_group_of_a_cluster_waits_little_longer_than_its_coordinators_topic_takes() {
     let mut rig = Rig::with_topic(1, 1);
-    rig.bench.world.set_latencies(ms(2), tabmq::sim::Latencies { network_max: ms(0), storage_max: ms(0) });
+    rig.bench.world.set_latencies(
+        ms(2),
+        tabmq::sim::Latencies {
+            network_max: ms(0),
+            storage_max: ms(0),
+        },
+    );
     let [first, second] = ["first", "second"].map(|group| {
         let options = consumer_options(group, Assignor::Range);
         let begun = rig.now();
-        let reader = Reader::start(&mut rig, ConsumerOptions { group_id: Some(group.to_owned()), ..options });
-        let is_assigned = |(_, event): &(_, ConsumerEvent)| matches!(event, ConsumerEvent::Assigned { .. });
-        rig.run_until(ms(10_000), "it joins", |_| reader.consumer.look().events.iter().any(is_assigned));
+        let reader = Reader::start(
+            &mut rig,
+            ConsumerOptions {
+                group_id: Some(group.to_owned()),
+                ..options
+            },
+        );
+        let is_assigned =
+            |(_, event): &(_, ConsumerEvent)| matches!(event, ConsumerEvent::Assigned { .. });
+        rig.run_until(ms(10_000), "it joins", |_| {
+            reader.consumer.look().events.iter().any(is_assigned)
+        });
         rig.now().since(begun)
     });
     assert!(first < second + ms(40), "{first:?} and {second:?}");
@@ -94,14 +132,23 @@ fn a_member_removed_by_an_admin_gives_up_its_partitions_at_once() {
     let mut rig = Rig::with_topic(1, 6);
     let mut gone = Reader::start(&mut rig, patient("gone"));
     run_all(&mut rig, None, &mut [&mut gone], ms(2000));
-    let member = gone.consumer.look().events.iter().find_map(|(_, event)| match event {
-        ConsumerEvent::Assigned { member_id, .. } => Some(member_id.clone()),
-        _ => None,
-    });
+    let member = gone
+        .consumer
+        .look()
+        .events
+        .iter()
+        .find_map(|(_, event)| match event {
+            ConsumerEvent::Assigned { member_id, .. } => Some(member_id.clone()),
+            _ => None,
+        });
     rig.clients.kill(&mut rig.bench.world, &gone.consumer);
     let mut left = Reader::start(&mut rig, patient("left"));
     run_all(&mut rig, None, &mut [&mut left], ms(2000));
-    assert_eq!(assigned_count(&left), 0, "the group waits for the member that is gone");
+    assert_eq!(
+        assigned_count(&left),
+        0,
+        "the group waits for the member that is gone"
+    );
     let admin = rig.admin();
     let remove = AdminCall::RemoveMembers {
         group: "readers".to_owned(),
@@ -109,7 +156,8 @@ fn a_member_removed_by_an_admin_gives_up_its_partitions_at_once() {
         reason: "its tab is gone".to_owned(),
     };
     for attempt in ["the member leaves", "who has left already is no error"] {
-        rig.answer(&admin, remove.clone(), ms(1000)).unwrap_or_else(|error| panic!("{attempt}: {error:?}"));
+        rig.answer(&admin, remove.clone(), ms(1000))
+            .unwrap_or_else(|error| panic!("{attempt}: {error:?}"));
     }
     run_all(&mut rig, None, &mut [&mut left], ms(1000));
     assert_eq!(assigned_count(&left), 6);
@@ -118,7 +166,8 @@ fn a_member_removed_by_an_admin_gives_up_its_partitions_at_once() {
     let mut new = Reader::start(&mut rig, patient("new"));
     run_all(&mut rig, None, &mut [&mut left, &mut new], ms(1000));
     assert_eq!((assigned_count(&left), assigned_count(&new)), (6, 0));
-    left.consumer.call(&mut rig.bench.world, ConsumerCall::Heartbeat);
+    left.consumer
+        .call(&mut rig.bench.world, ConsumerCall::Heartbeat);
     run_all(&mut rig, None, &mut [&mut left, &mut new], ms(1000));
     assert_eq!((assigned_count(&left), assigned_count(&new)), (3, 3));
 }
@@ -138,7 +187,10 @@ fn consumers_continue_when_a_broker_crashes_even_the_coordinator() {
             rig.bench.world.crash(victim);
             let read = a.got.len() + b.got.len();
             run_all(&mut rig, Some(&mut load), &mut [&mut a, &mut b], ms(3000));
-            assert!(a.got.len() + b.got.len() > read + 60, "seed {seed} round {round}: stalled");
+            assert!(
+                a.got.len() + b.got.len() > read + 60,
+                "seed {seed} round {round}: stalled"
+            );
             rig.bench.world.start(victim);
             run_all(&mut rig, Some(&mut load), &mut [&mut a, &mut b], ms(3000));
             rig.heal(6);
@@ -154,14 +206,23 @@ fn consumers_continue_when_a_broker_crashes_even_the_coordinator() {
 fn a_consumer_without_a_group_reads_all_partitions_including_new_ones() {
     let mut rig = Rig::with_topic(1, 2);
     let producer = rig.producer(producer_options());
-    let options = ConsumerOptions { group_id: None, ..consumer_options("a", Assignor::Range) };
+    let options = ConsumerOptions {
+        group_id: None,
+        ..consumer_options("a", Assignor::Range)
+    };
     let mut reader = Reader::start(&mut rig, options);
-    let mut load = Load { keys: 50, ..Load::new(producer) };
+    let mut load = Load {
+        keys: 50,
+        ..Load::new(producer)
+    };
     run_all(&mut rig, Some(&mut load), &mut [&mut reader], ms(2000));
     let admin = rig.admin();
     rig.answer(
         &admin,
-        AdminCall::CreatePartitions { topics: vec![(TOPIC.to_owned(), 4, Vec::new())], validate_only: false },
+        AdminCall::CreatePartitions {
+            topics: vec![(TOPIC.to_owned(), 4, Vec::new())],
+            validate_only: false,
+        },
         ms(3000),
     )
     .unwrap();
@@ -169,7 +230,11 @@ fn a_consumer_without_a_group_reads_all_partitions_including_new_ones() {
     load.finish(&mut rig);
     run_all(&mut rig, None, &mut [&mut reader], ms(2000));
     check_read(1, &load, &[&reader]);
-    let partitions: BTreeSet<i32> = reader.got.iter().map(|(partition, ..)| *partition).collect();
+    let partitions: BTreeSet<i32> = reader
+        .got
+        .iter()
+        .map(|(partition, ..)| *partition)
+        .collect();
     assert_eq!(partitions.len(), 4, "{partitions:?}");
     let told: Vec<usize> = reader
         .consumer
@@ -182,9 +247,15 @@ fn a_consumer_without_a_group_reads_all_partitions_including_new_ones() {
             _ => None,
         })
         .collect();
-    assert_eq!(told, [2, 4], "what it reads is told when it is known from where");
+    assert_eq!(
+        told,
+        [2, 4],
+        "what it reads is told when it is known from where"
+    );
     let commit = vec![(TopicName::from(TOPIC), 0, 1, None)];
-    let error = rig.answer(&reader.consumer, ConsumerCall::Commit(commit), ms(10)).unwrap_err();
+    let error = rig
+        .answer(&reader.consumer, ConsumerCall::Commit(commit), ms(10))
+        .unwrap_err();
     assert_eq!(error.kind, FailureKind::Invalid);
 }
 
@@ -200,31 +271,76 @@ fn a_member_that_keeps_a_batch_too_long_leaves_the_group_until_it_returns_the_ba
             ..consumer_options("stuck", Assignor::Range)
         };
         let stuck = Reader::start(&mut rig, stuck_options);
-        let poll = stuck
-            .consumer
-            .call(&mut rig.bench.world, ConsumerCall::Poll { batches_max: 1, wait: ms(20_000) });
-        let mut load = Load { keys: 50, ..Load::new(producer) };
+        let poll = stuck.consumer.call(
+            &mut rig.bench.world,
+            ConsumerCall::Poll {
+                batches_max: 1,
+                wait: ms(20_000),
+            },
+        );
+        let mut load = Load {
+            keys: 50,
+            ..Load::new(producer)
+        };
         let mut other = Reader::start(&mut rig, consumer_options("other", Assignor::Range));
         run_all(&mut rig, Some(&mut load), &mut [&mut other], ms(2500));
-        let held = stuck.consumer.take_replies().into_iter().find_map(|(_, call, reply)| match reply {
-            Ok(ConsumerReply::Batches(batches)) if call == poll => batches.first().cloned(),
-            _ => None,
-        });
+        let held =
+            stuck
+                .consumer
+                .take_replies()
+                .into_iter()
+                .find_map(|(_, call, reply)| match reply {
+                    Ok(ConsumerReply::Batches(batches)) if call == poll => batches.first().cloned(),
+                    _ => None,
+                });
         let held = held.unwrap_or_else(|| panic!("seed {seed}: it has a batch"));
-        assert!(held.records.len() <= 2, "seed {seed}: {} records", held.records.len());
+        assert!(
+            held.records.len() <= 2,
+            "seed {seed}: {} records",
+            held.records.len()
+        );
         // Longer than its session timeout and the poll interval.
         run_all(&mut rig, Some(&mut load), &mut [&mut other], ms(12_000));
         let lost = |event: &(Instant, ConsumerEvent)| matches!(event.1, ConsumerEvent::Lost);
         assert!(stuck.consumer.look().events.iter().any(lost), "seed {seed}");
-        let last = stuck.consumer.look().events.last().map(|(_, event)| event.clone());
-        assert_eq!(last, Some(ConsumerEvent::Lost), "seed {seed}: it stays away");
-        assert_eq!(assigned_count(&other), 4, "seed {seed}: the other one has all");
+        let last = stuck
+            .consumer
+            .look()
+            .events
+            .last()
+            .map(|(_, event)| event.clone());
+        assert_eq!(
+            last,
+            Some(ConsumerEvent::Lost),
+            "seed {seed}: it stays away"
+        );
+        assert_eq!(
+            assigned_count(&other),
+            4,
+            "seed {seed}: the other one has all"
+        );
         let next = held.records.last().map_or(0, |record| record.offset.0 + 1);
         let (topic, partition) = (held.topic, held.partition);
-        stuck.consumer.call(&mut rig.bench.world, ConsumerCall::Processed { topic, partition, next });
+        stuck.consumer.call(
+            &mut rig.bench.world,
+            ConsumerCall::Processed {
+                topic,
+                partition,
+                next,
+            },
+        );
         let mut stuck = stuck;
-        run_all(&mut rig, Some(&mut load), &mut [&mut stuck, &mut other], ms(6000));
-        assert_eq!((assigned_count(&stuck), assigned_count(&other)), (2, 2), "seed {seed}: it is back");
+        run_all(
+            &mut rig,
+            Some(&mut load),
+            &mut [&mut stuck, &mut other],
+            ms(6000),
+        );
+        assert_eq!(
+            (assigned_count(&stuck), assigned_count(&other)),
+            (2, 2),
+            "seed {seed}: it is back"
+        );
         load.finish(&mut rig);
         run_all(&mut rig, None, &mut [&mut stuck, &mut other], ms(3000));
         check_read(seed, &load, &[&stuck, &other]);
@@ -235,64 +351,123 @@ fn a_member_that_keeps_a_batch_too_long_leaves_the_group_until_it_returns_the_ba
 fn seek_pause_resume_and_manual_commits_work() {
     let mut rig = Rig::with_topic(2, 1);
     let producer = rig.producer(producer_options());
-    let records = |from: u32| (from..from + 5).map(|n| record("k", &format!("k:{n}"))).collect::<Vec<_>>();
+    let records = |from: u32| {
+        (from..from + 5)
+            .map(|n| record("k", &format!("k:{n}")))
+            .collect::<Vec<_>>()
+    };
     rig.answer(&producer, send(records(0)), ms(3000)).unwrap();
     rig.answer(&producer, send(records(5)), ms(3000)).unwrap();
-    let options = ConsumerOptions { auto_commit: None, ..consumer_options("a", Assignor::Range) };
+    let options = ConsumerOptions {
+        auto_commit: None,
+        ..consumer_options("a", Assignor::Range)
+    };
     let consumer = rig.clients.add(Consumer::new(options.clone()));
     let topic = TopicName::from(TOPIC);
     let early = ConsumerCall::Commit(vec![(topic.clone(), 0, 1, None)]);
-    assert_eq!(rig.answer(&consumer, early, ms(10)).unwrap_err().kind, FailureKind::Invalid);
-    let subscribe = ConsumerCall::Subscribe { topics: vec![topic.clone()], from_beginning: true };
+    assert_eq!(
+        rig.answer(&consumer, early, ms(10)).unwrap_err().kind,
+        FailureKind::Invalid
+    );
+    let subscribe = ConsumerCall::Subscribe {
+        topics: vec![topic.clone()],
+        from_beginning: true,
+    };
     rig.answer(&consumer, subscribe, ms(10)).unwrap();
     rig.answer(&consumer, ConsumerCall::Start, ms(10)).unwrap();
     let poll = |rig: &mut Rig, wait: u64| {
-        let call = ConsumerCall::Poll { batches_max: 1, wait: ms(wait) };
+        let call = ConsumerCall::Poll {
+            batches_max: 1,
+            wait: ms(wait),
+        };
         let Ok(ConsumerReply::Batches(batches)) = rig.answer(&consumer, call, ms(wait + 10)) else {
             panic!()
         };
-        batches.first().map(|b| b.records.iter().map(|r| r.offset.0).collect::<Vec<_>>())
+        batches
+            .first()
+            .map(|b| b.records.iter().map(|r| r.offset.0).collect::<Vec<_>>())
     };
-    let seek = |offset| ConsumerCall::Seek { topic: TopicName::from(TOPIC), partition: 0, offset };
-    let done = |next| ConsumerCall::Processed { topic: TopicName::from(TOPIC), partition: 0, next };
+    let seek = |offset| ConsumerCall::Seek {
+        topic: TopicName::from(TOPIC),
+        partition: 0,
+        offset,
+    };
+    let done = |next| ConsumerCall::Processed {
+        topic: TopicName::from(TOPIC),
+        partition: 0,
+        next,
+    };
     let first = poll(&mut rig, 8000).expect("a batch");
     assert_eq!(first.first(), Some(&0));
     // While the handler has a batch, it gets no other batch of the partition.
     assert_eq!(poll(&mut rig, 1000), None);
     // A seek while the handler has a batch overrides the end of the batch.
     rig.answer(&consumer, seek(7), ms(10)).unwrap();
-    rig.answer(&consumer, done(first.last().unwrap() + 1), ms(10)).unwrap();
+    rig.answer(&consumer, done(first.last().unwrap() + 1), ms(10))
+        .unwrap();
     assert_eq!(poll(&mut rig, 3000), Some(vec![7, 8, 9]));
     // Only part of the batch is processed: the rest is delivered again.
     rig.answer(&consumer, done(8), ms(10)).unwrap();
     assert_eq!(poll(&mut rig, 3000), Some(vec![8, 9]));
     rig.answer(&consumer, done(10), ms(10)).unwrap();
-    rig.answer(&consumer, ConsumerCall::Pause(vec![(topic.clone(), vec![])]), ms(10)).unwrap();
+    rig.answer(
+        &consumer,
+        ConsumerCall::Pause(vec![(topic.clone(), vec![])]),
+        ms(10),
+    )
+    .unwrap();
     rig.answer(&producer, send(records(10)), ms(3000)).unwrap();
     assert_eq!(poll(&mut rig, 2000), None);
-    rig.answer(&consumer, ConsumerCall::Resume(vec![(topic.clone(), vec![0])]), ms(10)).unwrap();
-    rig.answer(&consumer, ConsumerCall::Resume(vec![(topic.clone(), vec![])]), ms(10)).unwrap();
+    rig.answer(
+        &consumer,
+        ConsumerCall::Resume(vec![(topic.clone(), vec![0])]),
+        ms(10),
+    )
+    .unwrap();
+    rig.answer(
+        &consumer,
+        ConsumerCall::Resume(vec![(topic.clone(), vec![])]),
+        ms(10),
+    )
+    .unwrap();
     assert_eq!(poll(&mut rig, 3000), Some(vec![10, 11, 12, 13, 14]));
     let commit = ConsumerCall::Commit(vec![(topic.clone(), 0, 12, Some("here".to_owned()))]);
     rig.answer(&consumer, commit, ms(3000)).unwrap();
     let admin = rig.admin();
-    let asked = AdminCall::FetchOffsets { group: "readers".to_owned(), topics: None };
-    let Ok(AdminReply::Committed(topics)) = rig.answer(&admin, asked, ms(3000)) else { panic!() };
+    let asked = AdminCall::FetchOffsets {
+        group: "readers".to_owned(),
+        topics: None,
+    };
+    let Ok(AdminReply::Committed(topics)) = rig.answer(&admin, asked, ms(3000)) else {
+        panic!()
+    };
     assert_eq!(topics[0].partitions[0].offset, "12");
     assert_eq!(topics[0].partitions[0].metadata.as_deref(), Some("here"));
     // Out of range: continues at the subscription's start.
     rig.answer(&consumer, done(15), ms(10)).unwrap();
     rig.answer(&consumer, seek(5000), ms(10)).unwrap();
-    assert_eq!(poll(&mut rig, 3000).and_then(|offsets| offsets.first().copied()), Some(0));
+    assert_eq!(
+        poll(&mut rig, 3000).and_then(|offsets| offsets.first().copied()),
+        Some(0)
+    );
     rig.answer(&consumer, done(1), ms(10)).unwrap();
-    rig.answer(&consumer, ConsumerCall::Close, ms(6000)).unwrap();
+    rig.answer(&consumer, ConsumerCall::Close, ms(6000))
+        .unwrap();
     // Another member begins at the committed offset.
     let consumer = rig.clients.add(Consumer::new(options));
-    let subscribe = ConsumerCall::Subscribe { topics: vec![topic.clone()], from_beginning: true };
+    let subscribe = ConsumerCall::Subscribe {
+        topics: vec![topic.clone()],
+        from_beginning: true,
+    };
     rig.answer(&consumer, subscribe, ms(10)).unwrap();
     rig.answer(&consumer, ConsumerCall::Start, ms(10)).unwrap();
-    let call = ConsumerCall::Poll { batches_max: 1, wait: ms(8000) };
-    let Ok(ConsumerReply::Batches(batches)) = rig.answer(&consumer, call, ms(8010)) else { panic!() };
+    let call = ConsumerCall::Poll {
+        batches_max: 1,
+        wait: ms(8000),
+    };
+    let Ok(ConsumerReply::Batches(batches)) = rig.answer(&consumer, call, ms(8010)) else {
+        panic!()
+    };
     assert_eq!(batches[0].records[0].offset.0, 12);
 }
 
@@ -302,7 +477,8 @@ fn a_consumer_sent_to_an_old_leader_does_not_start_over() {
     for seed in 0..12 {
         let mut rig = Rig::with_topic(seed, 1);
         let producer = rig.producer(producer_options());
-        rig.answer(&producer, send(vec![record("a", "a:1")]), ms(3000)).unwrap();
+        rig.answer(&producer, send(vec![record("a", "a:1")]), ms(3000))
+            .unwrap();
         let mut first = Reader::start(&mut rig, consumer_options("first", Assignor::Range));
         run_all(&mut rig, None, &mut [&mut first], ms(2000));
         let behind = rig.bench.leader(TOPIC, 0);
@@ -310,24 +486,39 @@ fn a_consumer_sent_to_an_old_leader_does_not_start_over() {
             continue;
         }
         // The leader is cut off from the other brokers, but clients still reach it.
-        for other in rig.bench.world.ids().into_iter().filter(|other| *other != behind) {
+        for other in rig
+            .bench
+            .world
+            .ids()
+            .into_iter()
+            .filter(|other| *other != behind)
+        {
             rig.bench.world.set_cut(behind, other, true);
             rig.bench.world.set_cut(other, behind, true);
         }
         for number in 2..6 {
             let value = format!("a:{number}");
-            rig.answer(&producer, send(vec![record("a", &value)]), ms(20_000)).unwrap();
+            rig.answer(&producer, send(vec![record("a", &value)]), ms(20_000))
+                .unwrap();
         }
         // The consumer learns of the new leader with one of its next Metadata requests.
         run_all(&mut rig, None, &mut [&mut first], ms(25_000));
         assert_eq!(first.got.len(), 5, "seed {seed}");
-        rig.answer(&first.consumer, ConsumerCall::Close, ms(6000)).unwrap();
+        rig.answer(&first.consumer, ConsumerCall::Close, ms(6000))
+            .unwrap();
         let bootstrap = vec![(format!("broker-{behind}"), 9092)];
-        let client = ClientOptions { bootstrap, ..client_options("second") };
-        let options = ConsumerOptions { client, ..consumer_options("second", Assignor::Range) };
+        let client = ClientOptions {
+            bootstrap,
+            ..client_options("second")
+        };
+        let options = ConsumerOptions {
+            client,
+            ..consumer_options("second", Assignor::Range)
+        };
         let mut second = Reader::start(&mut rig, options);
         run_all(&mut rig, None, &mut [&mut second], ms(8000));
-        rig.answer(&producer, send(vec![record("a", "a:6")]), ms(20_000)).unwrap();
+        rig.answer(&producer, send(vec![record("a", "a:6")]), ms(20_000))
+            .unwrap();
         run_all(&mut rig, None, &mut [&mut second], ms(8000));
         assert_eq!(second.got, [(0, 5, "a:6".to_owned())], "seed {seed}");
         shown += 1;
@@ -340,7 +531,10 @@ fn an_offset_can_be_committed_although_the_coordinator_learns_late_of_the_topic(
     let mut shown = 0;
     for seed in 0..12 {
         // A coordinator without followers, which continues while it is cut off from the controller.
-        let configs = [("offsets.topic.replication.factor", "1"), ("auto.create.topics.enable", "false")];
+        let configs = [
+            ("offsets.topic.replication.factor", "1"),
+            ("auto.create.topics.enable", "false"),
+        ];
         let mut rig = Rig::with_configs(seed, &configs);
         let mut reader = Reader::start(&mut rig, consumer_options("reader", Assignor::Range));
         run_all(&mut rig, None, &mut [&mut reader], ms(2000));
@@ -354,7 +548,9 @@ fn an_offset_can_be_committed_although_the_coordinator_learns_late_of_the_topic(
             continue;
         }
         rig.run_for(ms(50));
-        let (code, _) = rig.bench.try_produce(rig.bench.leader(TOPIC, 0), TOPIC, 0, b"a:1", 1);
+        let (code, _) = rig
+            .bench
+            .try_produce(rig.bench.leader(TOPIC, 0), TOPIC, 0, b"a:1", 1);
         assert_eq!(code, 0, "seed {seed}");
         for _ in 0..100 {
             run_all(&mut rig, None, &mut [&mut reader], ms(50));
@@ -364,8 +560,13 @@ fn an_offset_can_be_committed_although_the_coordinator_learns_late_of_the_topic(
         run_all(&mut rig, None, &mut [&mut reader], ms(4000));
         assert_eq!(reader.got, [(0, 0, "a:1".to_owned())], "seed {seed}");
         let admin = rig.admin();
-        let asked = AdminCall::FetchOffsets { group: "readers".to_owned(), topics: None };
-        let Ok(AdminReply::Committed(topics)) = rig.answer(&admin, asked, ms(3000)) else { panic!() };
+        let asked = AdminCall::FetchOffsets {
+            group: "readers".to_owned(),
+            topics: None,
+        };
+        let Ok(AdminReply::Committed(topics)) = rig.answer(&admin, asked, ms(3000)) else {
+            panic!()
+        };
         let committed: Vec<&str> = topics
             .iter()
             .flat_map(|topic| &topic.partitions)
@@ -379,22 +580,52 @@ fn an_offset_can_be_committed_although_the_coordinator_learns_late_of_the_topic(
 
 fn committed(rig: &mut Rig) -> Vec<String> {
     let admin = rig.admin();
-    let asked = AdminCall::FetchOffsets { group: "readers".to_owned(), topics: None };
-    let Ok(AdminReply::Committed(topics)) = rig.answer(&admin, asked, ms(3000)) else { panic!() };
-    topics.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.offset.clone()).collect()
+    let asked = AdminCall::FetchOffsets {
+        group: "readers".to_owned(),
+        topics: None,
+    };
+    let Ok(AdminReply::Committed(topics)) = rig.answer(&admin, asked, ms(3000)) else {
+        panic!()
+    };
+    topics
+        .iter()
+        .flat_map(|topic| &topic.partitions)
+        .map(|partition| partition.offset.clone())
+        .collect()
 }
 
 /// Polls for a batch of one partition. Returns its offsets.
-fn poll_offsets(rig: &mut Rig, consumer: &tabmq::sim::clients::Handle<Consumer>, wait: u64) -> Vec<i64> {
-    let call = ConsumerCall::Poll { batches_max: 1, wait: ms(wait) };
-    let Ok(ConsumerReply::Batches(batches)) = rig.answer(consumer, call, ms(wait + 10)) else { panic!() };
-    batches.iter().flat_map(|batch| &batch.records).map(|record| record.offset.0).collect()
+fn poll_offsets(
+    rig: &mut Rig,
+    consumer: &tabmq::sim::clients::Handle<Consumer>,
+    wait: u64,
+) -> Vec<i64> {
+    let call = ConsumerCall::Poll {
+        batches_max: 1,
+        wait: ms(wait),
+    };
+    let Ok(ConsumerReply::Batches(batches)) = rig.answer(consumer, call, ms(wait + 10)) else {
+        panic!()
+    };
+    batches
+        .iter()
+        .flat_map(|batch| &batch.records)
+        .map(|record| record.offset.0)
+        .collect()
 }
 
 fn subscribed(rig: &mut Rig, options: ConsumerOptions) -> tabmq::sim::clients::Handle<Consumer> {
     let consumer = rig.clients.add(Consumer::new(options));
     let topics = vec![TopicName::from(TOPIC)];
-    rig.answer(&consumer, ConsumerCall::Subscribe { topics, from_beginning: true }, ms(10)).unwrap();
+    rig.answer(
+        &consumer,
+        ConsumerCall::Subscribe {
+            topics,
+            from_beginning: true,
+        },
+        ms(10),
+    )
+    .unwrap();
     rig.answer(&consumer, ConsumerCall::Start, ms(10)).unwrap();
     consumer
 }
@@ -405,22 +636,46 @@ fn a_handler_that_reports_progress_keeps_its_batch_and_its_progress_is_committed
     let producer = rig.producer(producer_options());
     let records = (0..6).map(|n| record("k", &format!("k:{n}"))).collect();
     rig.answer(&producer, send(records), ms(3000)).unwrap();
-    let options = ConsumerOptions { max_poll_interval: ms(2000), ..consumer_options("a", Assignor::Range) };
+    let options = ConsumerOptions {
+        max_poll_interval: ms(2000),
+        ..consumer_options("a", Assignor::Range)
+    };
     let consumer = subscribed(&mut rig, options);
     assert_eq!(poll_offsets(&mut rig, &consumer, 8000), [0, 1, 2, 3, 4, 5]);
     // Three times as long as a handler may keep a batch without reporting progress.
     for next in 1..=5 {
         rig.run_for(ms(1200));
         let topic = TopicName::from(TOPIC);
-        rig.answer(&consumer, ConsumerCall::Progress { topic, partition: 0, next }, ms(10)).unwrap();
+        rig.answer(
+            &consumer,
+            ConsumerCall::Progress {
+                topic,
+                partition: 0,
+                next,
+            },
+            ms(10),
+        )
+        .unwrap();
     }
     rig.run_for(ms(500));
     assert_eq!(committed(&mut rig), ["5"]);
     let lost = |event: &(Instant, ConsumerEvent)| matches!(event.1, ConsumerEvent::Lost);
-    assert!(!consumer.look().events.iter().any(lost), "it has left its group");
+    assert!(
+        !consumer.look().events.iter().any(lost),
+        "it has left its group"
+    );
     // Progress beyond the end of the batch is ignored.
     let topic = TopicName::from(TOPIC);
-    rig.answer(&consumer, ConsumerCall::Progress { topic, partition: 0, next: 7 }, ms(10)).unwrap();
+    rig.answer(
+        &consumer,
+        ConsumerCall::Progress {
+            topic,
+            partition: 0,
+            next: 7,
+        },
+        ms(10),
+    )
+    .unwrap();
     rig.run_for(ms(500));
     assert_eq!(committed(&mut rig), ["5"]);
     // Without a report of progress the member leaves its group.
@@ -435,8 +690,16 @@ fn a_seek_works_before_the_first_assignment_and_to_the_start_and_the_end() {
     let records = (0..6).map(|n| record("k", &format!("k:{n}"))).collect();
     rig.answer(&producer, send(records), ms(3000)).unwrap();
     let consumer = subscribed(&mut rig, consumer_options("a", Assignor::Range));
-    let seek = |offset| ConsumerCall::Seek { topic: TopicName::from(TOPIC), partition: 0, offset };
-    let done = |next| ConsumerCall::Processed { topic: TopicName::from(TOPIC), partition: 0, next };
+    let seek = |offset| ConsumerCall::Seek {
+        topic: TopicName::from(TOPIC),
+        partition: 0,
+        offset,
+    };
+    let done = |next| ConsumerCall::Processed {
+        topic: TopicName::from(TOPIC),
+        partition: 0,
+        next,
+    };
     rig.answer(&consumer, seek(4), ms(10)).unwrap();
     assert_eq!(poll_offsets(&mut rig, &consumer, 8000), [4, 5]);
     rig.answer(&consumer, done(6), ms(10)).unwrap();
@@ -447,7 +710,8 @@ fn a_seek_works_before_the_first_assignment_and_to_the_start_and_the_end() {
     rig.answer(&consumer, done(2), ms(10)).unwrap();
     assert!(poll_offsets(&mut rig, &consumer, 1000).is_empty());
     assert_eq!(committed(&mut rig), ["6"]);
-    rig.answer(&producer, send(vec![record("k", "k:6")]), ms(3000)).unwrap();
+    rig.answer(&producer, send(vec![record("k", "k:6")]), ms(3000))
+        .unwrap();
     assert_eq!(poll_offsets(&mut rig, &consumer, 3000), [6]);
 }
 
@@ -455,19 +719,35 @@ fn a_seek_works_before_the_first_assignment_and_to_the_start_and_the_end() {
 fn open_clients_do_not_bring_a_deleted_topic_back_and_read_it_when_it_is_made_again() {
     let mut rig = Rig::with_topic(3, 2);
     let producer = rig.producer(producer_options());
-    rig.answer(&producer, send(vec![record("a", "before")]), ms(3000)).unwrap();
+    rig.answer(&producer, send(vec![record("a", "before")]), ms(3000))
+        .unwrap();
     let mut reader = Reader::start(&mut rig, consumer_options("a", Assignor::Range));
     run_all(&mut rig, None, &mut [&mut reader], ms(3000));
     let admin = rig.admin();
-    rig.answer(&admin, AdminCall::DeleteTopics(vec![TOPIC.to_owned()]), ms(3000)).unwrap();
+    rig.answer(
+        &admin,
+        AdminCall::DeleteTopics(vec![TOPIC.to_owned()]),
+        ms(3000),
+    )
+    .unwrap();
     // Longer than metadata may be old.
     run_all(&mut rig, None, &mut [&mut reader], ms(15_000));
     let broker = rig.bench.world.broker(BrokerId(1)).unwrap();
-    assert!(broker.image().topic_named(&TopicName::from(TOPIC)).is_none());
+    assert!(
+        broker
+            .image()
+            .topic_named(&TopicName::from(TOPIC))
+            .is_none()
+    );
     // A send needs the topic.
-    rig.answer(&producer, send(vec![record("a", "after")]), ms(5000)).unwrap();
+    rig.answer(&producer, send(vec![record("a", "after")]), ms(5000))
+        .unwrap();
     run_all(&mut rig, None, &mut [&mut reader], ms(15_000));
-    let values: Vec<&str> = reader.got.iter().map(|(.., value)| value.as_str()).collect();
+    let values: Vec<&str> = reader
+        .got
+        .iter()
+        .map(|(.., value)| value.as_str())
+        .collect();
     assert_eq!(values, ["before", "after"]);
 }
 
@@ -476,8 +756,10 @@ fn a_topic_that_is_deleted_and_made_again_is_read_from_its_beginning() {
     for group in [Some("readers".to_owned()), None] {
         let mut rig = Rig::with_topic(3, 1);
         let producer = rig.producer(producer_options());
-        rig.answer(&producer, send(vec![record("a", "old"); 3]), ms(3000)).unwrap();
-        rig.answer(&producer, ProducerCall::Close, ms(1000)).unwrap();
+        rig.answer(&producer, send(vec![record("a", "old"); 3]), ms(3000))
+            .unwrap();
+        rig.answer(&producer, ProducerCall::Close, ms(1000))
+            .unwrap();
         let options = ConsumerOptions {
             create_topics: false,
             group_id: group.clone(),
@@ -487,14 +769,26 @@ fn a_topic_that_is_deleted_and_made_again_is_read_from_its_beginning() {
         run_all(&mut rig, None, &mut [&mut reader], ms(3000));
         assert_eq!(reader.got.len(), 3);
         let admin = rig.admin();
-        rig.answer(&admin, AdminCall::DeleteTopics(vec![TOPIC.to_owned()]), ms(3000)).unwrap();
+        rig.answer(
+            &admin,
+            AdminCall::DeleteTopics(vec![TOPIC.to_owned()]),
+            ms(3000),
+        )
+        .unwrap();
         rig.create_topic(1);
         let producer = rig.producer(producer_options());
         let records = (0..5).map(|n| record("a", &format!("new {n}"))).collect();
         rig.answer(&producer, send(records), ms(5000)).unwrap();
         run_all(&mut rig, None, &mut [&mut reader], ms(15_000));
-        let values: Vec<&str> = reader.got[3..].iter().map(|(.., value)| value.as_str()).collect();
-        assert_eq!(values, ["new 0", "new 1", "new 2", "new 3", "new 4"], "{group:?}");
+        let values: Vec<&str> = reader.got[3..]
+            .iter()
+            .map(|(.., value)| value.as_str())
+            .collect();
+        assert_eq!(
+            values,
+            ["new 0", "new 1", "new 2", "new 3", "new 4"],
+            "{group:?}"
+        );
     }
 }
 
@@ -505,19 +799,32 @@ fn a_paused_partition_stays_paused_over_rebalances() {
     let mut first = Reader::start(&mut rig, consumer_options("first", Assignor::Range));
     run_all(&mut rig, None, &mut [&mut first], ms(3000));
     let pause = |partitions| vec![(TopicName::from(TOPIC), partitions)];
-    first.consumer.call(&mut rig.bench.world, ConsumerCall::Pause(pause(vec![0])));
+    first
+        .consumer
+        .call(&mut rig.bench.world, ConsumerCall::Pause(pause(vec![0])));
     let mut second = Reader::start(&mut rig, consumer_options("second", Assignor::Range));
     run_all(&mut rig, None, &mut [&mut first, &mut second], ms(3000));
-    assert_eq!((first.assigned.clone(), second.assigned.clone()), (vec![0], vec![1]));
-    second.consumer.call(&mut rig.bench.world, ConsumerCall::Close);
+    assert_eq!(
+        (first.assigned.clone(), second.assigned.clone()),
+        (vec![0], vec![1])
+    );
+    second
+        .consumer
+        .call(&mut rig.bench.world, ConsumerCall::Close);
     run_all(&mut rig, None, &mut [&mut first], ms(3000));
     assert_eq!(first.assigned, [0, 1]);
-    let to = |partition| ProducerRecord { partition: Some(partition), ..record("a", "a:1") };
-    rig.answer(&producer, send(vec![to(0), to(1)]), ms(3000)).unwrap();
+    let to = |partition| ProducerRecord {
+        partition: Some(partition),
+        ..record("a", "a:1")
+    };
+    rig.answer(&producer, send(vec![to(0), to(1)]), ms(3000))
+        .unwrap();
     run_all(&mut rig, None, &mut [&mut first], ms(3000));
     let partitions = |reader: &Reader| reader.got.iter().map(|got| got.0).collect::<Vec<_>>();
     assert_eq!(partitions(&first), [1]);
-    first.consumer.call(&mut rig.bench.world, ConsumerCall::Resume(pause(vec![0])));
+    first
+        .consumer
+        .call(&mut rig.bench.world, ConsumerCall::Resume(pause(vec![0])));
     run_all(&mut rig, None, &mut [&mut first], ms(3000));
     assert_eq!(partitions(&first), [1, 0]);
 }
@@ -532,20 +839,43 @@ fn a_seek_right_after_the_start_wins_over_where_reading_would_begin() {
     let first = subscribed(&mut rig, consumer_options("first", Assignor::Range));
     poll_offsets(&mut rig, &first, 8000);
     rig.answer(&first, commit, ms(3000)).unwrap();
-    let done = ConsumerCall::Processed { topic: TopicName::from(TOPIC), partition: 0, next: 6 };
+    let done = ConsumerCall::Processed {
+        topic: TopicName::from(TOPIC),
+        partition: 0,
+        next: 6,
+    };
     rig.answer(&first, done, ms(10)).unwrap();
     rig.answer(&first, ConsumerCall::Close, ms(6000)).unwrap();
     for group in [Some("readers"), None] {
         for (offset, read) in [(EARLIEST, vec![0, 1, 2, 3, 4, 5]), (4, vec![4, 5])] {
             let group_id = group.map(str::to_owned);
-            let options = ConsumerOptions { group_id, ..consumer_options("next", Assignor::Range) };
+            let options = ConsumerOptions {
+                group_id,
+                ..consumer_options("next", Assignor::Range)
+            };
             let next = rig.clients.add(Consumer::new(options));
             let topic = TopicName::from(TOPIC);
-            let subscribe = ConsumerCall::Subscribe { topics: vec![topic.clone()], from_beginning: false };
+            let subscribe = ConsumerCall::Subscribe {
+                topics: vec![topic.clone()],
+                from_beginning: false,
+            };
             rig.answer(&next, subscribe, ms(10)).unwrap();
             rig.answer(&next, ConsumerCall::Start, ms(10)).unwrap();
-            rig.answer(&next, ConsumerCall::Seek { topic, partition: 0, offset }, ms(10)).unwrap();
-            assert_eq!(poll_offsets(&mut rig, &next, 8000), read, "group {group:?}, offset {offset}");
+            rig.answer(
+                &next,
+                ConsumerCall::Seek {
+                    topic,
+                    partition: 0,
+                    offset,
+                },
+                ms(10),
+            )
+            .unwrap();
+            assert_eq!(
+                poll_offsets(&mut rig, &next, 8000),
+                read,
+                "group {group:?}, offset {offset}"
+            );
             rig.clients.kill(&mut rig.bench.world, &next);
         }
     }
@@ -567,11 +897,30 @@ fn a_partition_that_was_lost_is_handed_out_again_when_the_host_has_given_its_bat
     let member = consumer.look().events.iter().find_map(assigned).unwrap();
     let admin = rig.admin();
     let (group, reason) = ("readers".to_owned(), "a test".to_owned());
-    let remove = AdminCall::RemoveMembers { group, members: vec![member], reason };
+    let remove = AdminCall::RemoveMembers {
+        group,
+        members: vec![member],
+        reason,
+    };
     rig.answer(&admin, remove, ms(1000)).unwrap();
-    assert!(poll_offsets(&mut rig, &consumer, 4000).is_empty(), "its handler still has the first batch");
-    assert_eq!(consumer.look().events.iter().filter_map(assigned).count(), 2, "it is in the group again");
-    let done = ConsumerCall::Processed { topic: TopicName::from(TOPIC), partition: 0, next: 3 };
+    assert!(
+        poll_offsets(&mut rig, &consumer, 4000).is_empty(),
+        "its handler still has the first batch"
+    );
+    assert_eq!(
+        consumer.look().events.iter().filter_map(assigned).count(),
+        2,
+        "it is in the group again"
+    );
+    let done = ConsumerCall::Processed {
+        topic: TopicName::from(TOPIC),
+        partition: 0,
+        next: 3,
+    };
     rig.answer(&consumer, done, ms(10)).unwrap();
-    assert_eq!(poll_offsets(&mut rig, &consumer, 3000), [0, 1, 2, 3, 4, 5], "nothing was committed of it");
+    assert_eq!(
+        poll_offsets(&mut rig, &consumer, 3000),
+        [0, 1, 2, 3, 4, 5],
+        "nothing was committed of it"
+    );
 }

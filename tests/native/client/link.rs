@@ -8,7 +8,8 @@ use std::rc::Rc;
 use tabmq::client::*;
 use tabmq::protocol::frame::FrameReader;
 use tabmq::protocol::{
-    ApiKey, ErrorCode, Request, RequestFrame, Response, decode_request, decode_response, encode_response,
+    ApiKey, ErrorCode, Request, RequestFrame, Response, decode_request, decode_response,
+    encode_response,
 };
 use tabmq::sim::clients::Handle;
 use tabmq::time::{Duration, Instant, earliest};
@@ -52,10 +53,16 @@ impl Release {
             DescribeCluster => [0, 0, 1, all],
             UnregisterBroker => [-1, 0, 0, 0],
             ListTransactions => [0, 0, 1, all],
-            ConsumerGroupHeartbeat | ConsumerGroupDescribe | ListConfigResources => [-1, -1, 0, all],
+            ConsumerGroupHeartbeat | ConsumerGroupDescribe | ListConfigResources => {
+                [-1, -1, 0, all]
+            }
             AddRaftVoter | RemoveRaftVoter => [-1, -1, 0, 0],
-            ShareGroupHeartbeat | ShareGroupDescribe | ShareFetch | ShareAcknowledge => [-1, -1, -1, 1],
-            DescribeShareGroupOffsets | AlterShareGroupOffsets | DeleteShareGroupOffsets => [-1, -1, -1, 0],
+            ShareGroupHeartbeat | ShareGroupDescribe | ShareFetch | ShareAcknowledge => {
+                [-1, -1, -1, 1]
+            }
+            DescribeShareGroupOffsets | AlterShareGroupOffsets | DeleteShareGroupOffsets => {
+                [-1, -1, -1, 0]
+            }
             _ => [all; 4],
         };
         versions[self as usize]
@@ -92,29 +99,54 @@ pub struct Link {
 
 impl Link {
     pub fn to(release: Release) -> Self {
-        Self { release: Some(release), ..Self::default() }
+        Self {
+            release: Some(release),
+            ..Self::default()
+        }
     }
 
     /// When the requests of an API were sent.
     pub fn times(&self, api: ApiKey) -> Vec<Instant> {
-        self.requests.iter().filter(|(_, request)| request.key == api).map(|(at, _)| *at).collect()
+        self.requests
+            .iter()
+            .filter(|(_, request)| request.key == api)
+            .map(|(at, _)| *at)
+            .collect()
     }
 
     fn check(&mut self, request: &RequestFrame) {
-        assert!(!self.newest.iter().any(|(api, newest)| *api == request.key && request.version > *newest));
+        assert!(
+            !self
+                .newest
+                .iter()
+                .any(|(api, newest)| *api == request.key && request.version > *newest)
+        );
         let Some(release) = self.release else { return };
         let RequestFrame { key, version, .. } = *request;
-        assert!(version <= release.newest(key), "{release:?} has no {key:?} v{version}");
+        assert!(
+            version <= release.newest(key),
+            "{release:?} has no {key:?} v{version}"
+        );
         let has = |name: &str, index| self.added.contains(&(name.to_owned(), index));
         match &request.body {
             Request::Produce(body) if body.transactional_id.is_some() => {
                 for topic in &body.topic_data {
-                    let are_added = topic.partition_data.iter().all(|data| has(&topic.name, data.index));
-                    assert!(version <= 11 && are_added, "a transaction would hang in {:?}", topic.name);
+                    let are_added = topic
+                        .partition_data
+                        .iter()
+                        .all(|data| has(&topic.name, data.index));
+                    assert!(
+                        version <= 11 && are_added,
+                        "a transaction would hang in {:?}",
+                        topic.name
+                    );
                 }
             }
             Request::TxnOffsetCommit(body) => {
-                assert!(version <= 4 && has(&body.group_id, -1), "offsets would hang");
+                assert!(
+                    version <= 4 && has(&body.group_id, -1),
+                    "offsets would hang"
+                );
             }
             Request::EndTxn(_) | Request::InitProducerId(_) => {
                 assert!(version <= 4 || key == ApiKey::InitProducerId);
@@ -125,17 +157,25 @@ impl Link {
     }
 
     fn answer(&mut self, request: &RequestFrame, response: &mut Response) {
-        match (self.refuses.filter(|(api, _)| *api == request.key), &mut *response) {
+        match (
+            self.refuses.filter(|(api, _)| *api == request.key),
+            &mut *response,
+        ) {
             // A broker that refuses topics still names the brokers.
             (Some((_, error)), Response::Metadata(body)) => {
                 for topic in &mut body.topics {
                     (topic.error_code, topic.partitions) = (error.code(), Vec::new());
                 }
             }
-            (Some((_, error)), _) => *response = request.body.refuse(request.version, error, REASON),
+            (Some((_, error)), _) => {
+                *response = request.body.refuse(request.version, error, REASON)
+            }
             (None, Response::ApiVersions(body)) => {
                 for (key, newest) in &self.newest {
-                    let offered = body.api_keys.iter_mut().filter(|api| api.api_key == *key as i16);
+                    let offered = body
+                        .api_keys
+                        .iter_mut()
+                        .filter(|api| api.api_key == *key as i16);
                     offered.for_each(|api| (api.min_version, api.max_version) = (0, *newest));
                 }
                 body.api_keys.retain(|api| api.max_version >= 0);
@@ -145,7 +185,10 @@ impl Link {
         match (&request.body, &mut *response, self.release) {
             (_, Response::ApiVersions(body), Some(release)) => {
                 for api in &mut body.api_keys {
-                    let newest = api.api_key.try_into().map_or(i16::MAX, |key| release.newest(key));
+                    let newest = api
+                        .api_key
+                        .try_into()
+                        .map_or(i16::MAX, |key| release.newest(key));
                     api.max_version = api.max_version.min(newest);
                 }
                 body.api_keys.retain(|api| api.max_version >= 0);
@@ -157,11 +200,17 @@ impl Link {
             }
             (_, Response::AddPartitionsToTxn(body), _) => {
                 for topic in &body.results_by_topic_v3_and_below {
-                    let added = topic.results_by_partition.iter().filter(|one| one.partition_error_code == 0);
-                    self.added.extend(added.map(|one| (topic.name.to_string(), one.partition_index)));
+                    let added = topic
+                        .results_by_partition
+                        .iter()
+                        .filter(|one| one.partition_error_code == 0);
+                    self.added
+                        .extend(added.map(|one| (topic.name.to_string(), one.partition_index)));
                 }
             }
-            (Request::AddOffsetsToTxn(asked), Response::AddOffsetsToTxn(body), _) if body.error_code == 0 => {
+            (Request::AddOffsetsToTxn(asked), Response::AddOffsetsToTxn(body), _)
+                if body.error_code == 0 =>
+            {
                 self.added.insert((asked.group_id.to_string(), -1));
             }
             _ => {}
@@ -214,8 +263,13 @@ impl<C: Client> Client for Linked<C> {
 
     fn take(&mut self, now: Instant, input: ClientInput<C::Call>) {
         self.now = now;
-        let ClientInput::Bytes(conn, bytes) = input else { return self.client.take(now, input) };
-        let (reader, at) = self.lines.entry(conn).or_insert_with(|| (FrameReader::new(1 << 30), now));
+        let ClientInput::Bytes(conn, bytes) = input else {
+            return self.client.take(now, input);
+        };
+        let (reader, at) = self
+            .lines
+            .entry(conn)
+            .or_insert_with(|| (FrameReader::new(1 << 30), now));
         reader.push(bytes);
         let mut link = self.link.borrow_mut();
         while let Some(frame) = reader.next().map(Result::unwrap) {
@@ -228,13 +282,20 @@ impl<C: Client> Client for Linked<C> {
             for piece in bytes.chunks(link.rate.unwrap_or(usize::MAX)) {
                 *at = *at + ms(link.rate.map_or(0, |rate| 100 * piece.len() / rate) as u64);
                 self.count += 1;
-                self.arriving.insert((*at, self.count), ClientInput::Bytes(conn, bytes.slice_ref(piece)));
+                self.arriving.insert(
+                    (*at, self.count),
+                    ClientInput::Bytes(conn, bytes.slice_ref(piece)),
+                );
             }
         }
     }
 
     fn turn(&mut self, now: Instant) {
-        while let Some(first) = self.arriving.first_entry().filter(|first| first.key().0 <= now) {
+        while let Some(first) = self
+            .arriving
+            .first_entry()
+            .filter(|first| first.key().0 <= now)
+        {
             self.client.take(now, first.remove());
         }
         self.client.turn(now);
@@ -246,7 +307,10 @@ impl<C: Client> Client for Linked<C> {
             let output = self.client.poll_output();
             match &output {
                 ClientOutput::Wait(at) => {
-                    return ClientOutput::Wait(earliest(*at, self.arriving.keys().next().map(|(at, _)| *at)));
+                    return ClientOutput::Wait(earliest(
+                        *at,
+                        self.arriving.keys().next().map(|(at, _)| *at),
+                    ));
                 }
                 ClientOutput::Net(NetOutput::Connect { host, .. }) => {
                     link.connects.push((self.now, host.clone()))
@@ -257,8 +321,10 @@ impl<C: Client> Client for Linked<C> {
                     // Connections are numbered from 1.
                     let host = link.connects[conn.0 as usize - 1].1.clone();
                     link.hosts.insert(request.key, host);
-                    if let Some((_, left)) =
-                        link.loses.as_mut().filter(|(api, left)| *api == request.key && *left > 0)
+                    if let Some((_, left)) = link
+                        .loses
+                        .as_mut()
+                        .filter(|(api, left)| *api == request.key && *left > 0)
                     {
                         *left -= 1;
                         self.broken.insert(*conn);

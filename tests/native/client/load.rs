@@ -69,9 +69,15 @@ impl Load {
     pub fn finish(&mut self, rig: &mut Rig) {
         let producer = &self.producer;
         let limit = ms(35_000);
-        let held =
-            rig.clients.run_until(&mut rig.bench.world, limit, |_| producer.look().unanswered().is_empty());
-        assert!(held, "seed {}: {} calls unanswered", rig.seed, self.calls.len());
+        let held = rig.clients.run_until(&mut rig.bench.world, limit, |_| {
+            producer.look().unanswered().is_empty()
+        });
+        assert!(
+            held,
+            "seed {}: {} calls unanswered",
+            rig.seed,
+            self.calls.len()
+        );
         self.gather();
     }
 
@@ -88,11 +94,17 @@ impl Load {
                 let (key, number) = value.split_once(':').unwrap();
                 let number: u32 = number.parse().unwrap();
                 let before = last.insert(key.to_owned(), number);
-                assert!(before.is_none_or(|before| before < number), "seed {seed}: {value} after {before:?}");
+                assert!(
+                    before.is_none_or(|before| before < number),
+                    "seed {seed}: {value} after {before:?}"
+                );
             }
         }
         for value in &self.acked {
-            assert!(seen.contains(value), "seed {seed}: {value} was acked and is lost");
+            assert!(
+                seen.contains(value),
+                "seed {seed}: {value} was acked and is lost"
+            );
         }
     }
 
@@ -122,9 +134,21 @@ impl Reader {
         let consumer = rig.clients.add(Consumer::new(options));
         let topics = vec![TopicName::from(TOPIC)];
         let world = &mut rig.bench.world;
-        consumer.call(world, ConsumerCall::Subscribe { topics, from_beginning: true });
+        consumer.call(
+            world,
+            ConsumerCall::Subscribe {
+                topics,
+                from_beginning: true,
+            },
+        );
         consumer.call(world, ConsumerCall::Start);
-        Reader { consumer, poll: None, got: Vec::new(), seen_events: 0, assigned: Vec::new() }
+        Reader {
+            consumer,
+            poll: None,
+            got: Vec::new(),
+            seen_events: 0,
+            assigned: Vec::new(),
+        }
     }
 
     pub fn turn(&mut self, world: &mut World) {
@@ -147,7 +171,9 @@ impl Reader {
         self.seen_events = self.consumer.look().events.len();
         for (_, call, result) in self.consumer.take_replies() {
             self.poll = self.poll.filter(|poll| *poll != call);
-            let Ok(ConsumerReply::Batches(batches)) = result else { continue };
+            let Ok(ConsumerReply::Batches(batches)) = result else {
+                continue;
+            };
             for batch in batches {
                 let mut next = 0;
                 for record in &batch.records {
@@ -156,18 +182,33 @@ impl Reader {
                     next = record.offset.0 + 1;
                 }
                 let (topic, partition) = (batch.topic, batch.partition);
-                self.consumer.call(world, ConsumerCall::Processed { topic, partition, next });
+                self.consumer.call(
+                    world,
+                    ConsumerCall::Processed {
+                        topic,
+                        partition,
+                        next,
+                    },
+                );
             }
         }
         if self.poll.is_none() {
-            let call = ConsumerCall::Poll { batches_max: 3, wait: ms(1000) };
+            let call = ConsumerCall::Poll {
+                batches_max: 3,
+                wait: ms(1000),
+            };
             self.poll = Some(self.consumer.call(world, call));
         }
     }
 }
 
 /// Runs the load (if there is one) and the readers for `duration`.
-pub fn run_all(rig: &mut Rig, mut load: Option<&mut Load>, readers: &mut [&mut Reader], duration: Duration) {
+pub fn run_all(
+    rig: &mut Rig,
+    mut load: Option<&mut Load>,
+    readers: &mut [&mut Reader],
+    duration: Duration,
+) {
     let until = rig.now() + duration;
     let mut send_at = rig.now();
     while rig.now() < until {
@@ -196,7 +237,10 @@ pub fn check_read(seed: u64, load: &Load, readers: &[&Reader]) {
         }
     }
     for value in &load.acked {
-        assert!(values.contains(value), "seed {seed}: {value} was acked and never read");
+        assert!(
+            values.contains(value),
+            "seed {seed}: {value} was acked and never read"
+        );
     }
     for (partition, offsets) in offsets {
         let contiguous = (0..offsets.len() as i64).all(|offset| offsets.contains(&offset));

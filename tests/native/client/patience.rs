@@ -10,12 +10,19 @@ use super::link::*;
 use super::rig::*;
 
 fn client(name: &str) -> ClientOptions {
-    ClientOptions { request_timeout: ms(30_000), ..client_options(name) }
+    ClientOptions {
+        request_timeout: ms(30_000),
+        ..client_options(name)
+    }
 }
 
 fn producer(name: &str) -> Producer {
     Producer::new(
-        ProducerOptions { client: client(name), delivery_timeout: ms(120_000), ..producer_options() },
+        ProducerOptions {
+            client: client(name),
+            delivery_timeout: ms(120_000),
+            ..producer_options()
+        },
         1,
     )
 }
@@ -33,21 +40,44 @@ fn consumer() -> Consumer {
 
 pub fn start(rig: &mut Rig, consumer: &Handle<Linked<Consumer>>) {
     let topics = vec![TopicName::from(TOPIC)];
-    consumer.call(&mut rig.bench.world, ConsumerCall::Subscribe { topics, from_beginning: true });
+    consumer.call(
+        &mut rig.bench.world,
+        ConsumerCall::Subscribe {
+            topics,
+            from_beginning: true,
+        },
+    );
     consumer.call(&mut rig.bench.world, ConsumerCall::Start);
 }
 
 /// The number of records of the next poll.
 pub fn poll(rig: &mut Rig, consumer: &Handle<Linked<Consumer>>, wait: Duration) -> usize {
-    let polled = rig.answer(consumer, ConsumerCall::Poll { batches_max: 1, wait }, wait + ms(10));
-    let Ok(ConsumerReply::Batches(batches)) = polled else { panic!() };
+    let polled = rig.answer(
+        consumer,
+        ConsumerCall::Poll {
+            batches_max: 1,
+            wait,
+        },
+        wait + ms(10),
+    );
+    let Ok(ConsumerReply::Batches(batches)) = polled else {
+        panic!()
+    };
     batches.iter().map(|batch| batch.records.len()).sum()
 }
 
 /// Checks that attempts have slowed down to about one a second during the last 20 s, and don't keep time.
 fn check_backoff(what: &str, times: &[Instant], now: Instant) {
-    let late: Vec<Instant> = times.iter().copied().filter(|at| now.since(*at) < ms(10_000)).collect();
-    assert!((5..=14).contains(&late.len()), "{what}: {} attempts in 10 s", late.len());
+    let late: Vec<Instant> = times
+        .iter()
+        .copied()
+        .filter(|at| now.since(*at) < ms(10_000))
+        .collect();
+    assert!(
+        (5..=14).contains(&late.len()),
+        "{what}: {} attempts in 10 s",
+        late.len()
+    );
     let gaps: Vec<Duration> = late.windows(2).map(|pair| pair[1].since(pair[0])).collect();
     assert!(gaps.iter().any(|gap| *gap != gaps[0]), "{what}: {gaps:?}");
 }
@@ -60,7 +90,8 @@ fn connections_to_a_broker_that_is_down_slow_down_and_clients_go_on_when_it_is_b
     let (reader, reader_link) = rig.behind(Link::default(), consumer());
     start(&mut rig, &reader);
     for producer in [&first, &second] {
-        rig.answer(producer, send(vec![record("a", "a:1")]), ms(3000)).unwrap();
+        rig.answer(producer, send(vec![record("a", "a:1")]), ms(3000))
+            .unwrap();
     }
     rig.run_for(ms(3000));
     let ids = rig.bench.world.ids();
@@ -71,27 +102,51 @@ fn connections_to_a_broker_that_is_down_slow_down_and_clients_go_on_when_it_is_b
     rig.run_for(ms(20_000));
     let host = format!("broker-{}", ids[0].0);
     let times = [first_link, second_link, reader_link].map(|link| {
-        link.borrow().connects.iter().filter(|(_, to)| *to == host).map(|(at, _)| *at).collect::<Vec<_>>()
+        link.borrow()
+            .connects
+            .iter()
+            .filter(|(_, to)| *to == host)
+            .map(|(at, _)| *at)
+            .collect::<Vec<_>>()
     });
     for times in &times {
-        let late = times.iter().filter(|at| rig.now().since(**at) < ms(10_000)).count();
+        let late = times
+            .iter()
+            .filter(|at| rig.now().since(**at) < ms(10_000))
+            .count();
         assert!((3..=12).contains(&late), "{late} connections in 10 s");
     }
-    assert_ne!(times[0].last(), times[1].last(), "two clients don't come at the same time");
+    assert_ne!(
+        times[0].last(),
+        times[1].last(),
+        "two clients don't come at the same time"
+    );
     ids.iter().for_each(|id| rig.bench.world.start(*id));
     rig.heal(1);
-    rig.run_until(ms(2000), "the sends are acked", |_| first.look().unanswered().is_empty());
+    rig.run_until(ms(2000), "the sends are acked", |_| {
+        first.look().unanswered().is_empty()
+    });
 }
 
 #[test]
 fn requests_that_a_broker_keeps_refusing_slow_down() {
     use ApiKey::*;
-    for api in [Produce, InitProducerId, Fetch, ListOffsets, OffsetFetch, JoinGroup, DescribeCluster] {
+    for api in [
+        Produce,
+        InitProducerId,
+        Fetch,
+        ListOffsets,
+        OffsetFetch,
+        JoinGroup,
+        DescribeCluster,
+    ] {
         let link = || {
             let code = ErrorCode::CoordinatorLoadInProgress.code();
             let change = move |response: &mut Response| match response {
                 _ if response.key() != api => {}
-                Response::Produce(body) => body.responses[0].partition_responses[0].error_code = code,
+                Response::Produce(body) => {
+                    body.responses[0].partition_responses[0].error_code = code
+                }
                 Response::InitProducerId(body) => body.error_code = code,
                 Response::Fetch(body) => body.error_code = code,
                 Response::ListOffsets(body) => body.topics[0].partitions[0].error_code = code,
@@ -100,7 +155,10 @@ fn requests_that_a_broker_keeps_refusing_slow_down() {
                 Response::DescribeCluster(body) => body.error_code = code,
                 _ => {}
             };
-            Link { change: Some(Box::new(change)), ..Link::default() }
+            Link {
+                change: Some(Box::new(change)),
+                ..Link::default()
+            }
         };
         let mut rig = Rig::with_topic(1, 1);
         let (producer, of_producer) = rig.behind(link(), producer("writer"));
@@ -111,9 +169,14 @@ fn requests_that_a_broker_keeps_refusing_slow_down() {
         start(&mut rig, &reader);
         rig.run_for(ms(25_000));
         let links = [of_producer, of_reader, of_admin];
-        let times: Vec<Instant> = links.iter().flat_map(|link| link.borrow().times(api)).collect();
+        let times: Vec<Instant> = links
+            .iter()
+            .flat_map(|link| link.borrow().times(api))
+            .collect();
         check_backoff(&format!("{api:?}"), &times, rig.now());
-        links.iter().for_each(|link| link.borrow_mut().change = None);
+        links
+            .iter()
+            .for_each(|link| link.borrow_mut().change = None);
         assert_eq!(poll(&mut rig, &reader, ms(5000)), 1, "{api:?}");
     }
 }
@@ -128,20 +191,29 @@ fn a_throttled_client_waits_on_the_same_connection_even_beyond_its_request_timeo
                 Response::Fetch(body) => body.throttle_time_ms = throttle,
                 _ => {}
             };
-            Link { change: Some(Box::new(change)), ..Link::default() }
+            Link {
+                change: Some(Box::new(change)),
+                ..Link::default()
+            }
         };
         let (producer, of_producer) = rig.behind(link(), producer("writer"));
         let (reader, of_reader) = rig.behind(link(), consumer());
         start(&mut rig, &reader);
         rig.run_for(ms(3000 + 2 * throttle as u64));
         for _ in 0..3 {
-            rig.answer(&producer, send(vec![record("a", "a:1")]), ms(46_000)).unwrap();
+            rig.answer(&producer, send(vec![record("a", "a:1")]), ms(46_000))
+                .unwrap();
         }
         for (link, api) in [(of_producer, ApiKey::Produce), (of_reader, ApiKey::Fetch)] {
             let times = link.borrow().times(api);
-            let waits = times.windows(2).all(|pair| pair[1].since(pair[0]) >= ms(throttle as u64));
+            let waits = times
+                .windows(2)
+                .all(|pair| pair[1].since(pair[0]) >= ms(throttle as u64));
             assert!(times.len() >= 3 && waits, "{api:?}: {times:?}");
-            assert!(link.borrow().connects.len() <= 6, "one for each broker and purpose");
+            assert!(
+                link.borrow().connects.len() <= 6,
+                "one for each broker and purpose"
+            );
         }
     }
 }
@@ -150,24 +222,41 @@ fn a_throttled_client_waits_on_the_same_connection_even_beyond_its_request_timeo
 fn all_clients_work_when_each_answer_takes_seconds() {
     for delay in [ms(1100), ms(5000)] {
         let mut rig = Rig::with_topic(1, 1);
-        let link = || Link { delay, ..Link::default() };
+        let link = || Link {
+            delay,
+            ..Link::default()
+        };
         let (admin, _) = rig.behind(link(), Admin::new(client("admin"), ms(30_000)));
         let (topic, timestamp) = (TOPIC.to_owned(), -1);
-        let offsets = AdminCall::ListOffsets { topic, timestamp, partitions: None, read_committed: false };
+        let offsets = AdminCall::ListOffsets {
+            topic,
+            timestamp,
+            partitions: None,
+            read_committed: false,
+        };
         for call in [offsets, AdminCall::ListGroups, AdminCall::DescribeCluster] {
             rig.answer(&admin, call, ms(30_010)).unwrap();
         }
         let (producer, _) = rig.behind(link(), producer("writer"));
-        rig.answer(&producer, send(vec![record("a", "a:1")]), 7 * delay).unwrap();
+        rig.answer(&producer, send(vec![record("a", "a:1")]), 7 * delay)
+            .unwrap();
         let (reader, of_reader) = rig.behind(link(), consumer());
         start(&mut rig, &reader);
         assert_eq!(poll(&mut rig, &reader, 18 * delay), 1);
-        let done = ConsumerCall::Processed { topic: TOPIC.into(), partition: 0, next: 1 };
+        let done = ConsumerCall::Processed {
+            topic: TOPIC.into(),
+            partition: 0,
+            next: 1,
+        };
         reader.call(&mut rig.bench.world, done);
         rig.answer(&reader, ConsumerCall::Close, 5 * delay).unwrap();
         // One commit stores the start, and one the progress.
         for (api, count) in [(ApiKey::OffsetCommit, 2), (ApiKey::LeaveGroup, 1)] {
-            assert_eq!(of_reader.borrow().times(api).len(), count, "{delay:?}: {api:?}");
+            assert_eq!(
+                of_reader.borrow().times(api).len(),
+                count,
+                "{delay:?}: {api:?}"
+            );
         }
     }
 }
@@ -176,26 +265,49 @@ fn all_clients_work_when_each_answer_takes_seconds() {
 fn a_client_works_on_when_its_link_becomes_slow() {
     let mut rig = Rig::with_topic(1, 1);
     let (producer, link) = rig.behind(Link::default(), producer("writer"));
-    rig.answer(&producer, send(vec![record("a", "a:1")]), ms(1000)).unwrap();
+    rig.answer(&producer, send(vec![record("a", "a:1")]), ms(1000))
+        .unwrap();
     link.borrow_mut().delay = ms(5000);
-    rig.answer(&producer, send_to("other", vec![record("a", "a:1")], -1, None), ms(60_000)).unwrap();
+    rig.answer(
+        &producer,
+        send_to("other", vec![record("a", "a:1")], -1, None),
+        ms(60_000),
+    )
+    .unwrap();
 }
 
 #[test]
 fn a_large_response_may_take_longer_than_any_timeout_while_its_bytes_come() {
     let mut rig = Rig::with_topic(1, 1);
     let writer = rig.producer(producer_options());
-    rig.answer(&writer, send(vec![record("a", &"x".repeat(900_000))]), ms(3000)).unwrap();
-    let (reader, link) = rig.behind(Link { rate: Some(2000), ..Link::default() }, consumer());
+    rig.answer(
+        &writer,
+        send(vec![record("a", &"x".repeat(900_000))]),
+        ms(3000),
+    )
+    .unwrap();
+    let (reader, link) = rig.behind(
+        Link {
+            rate: Some(2000),
+            ..Link::default()
+        },
+        consumer(),
+    );
     start(&mut rig, &reader);
     // 45 s for the record.
     assert_eq!(poll(&mut rig, &reader, ms(55_000)), 1);
-    assert!(link.borrow().times(ApiKey::Fetch).len() <= 2, "it is fetched once");
+    assert!(
+        link.borrow().times(ApiKey::Fetch).len() <= 2,
+        "it is fetched once"
+    );
 }
 
 /// The number of requests for metadata in the last 10 s. At the longest pause there are 20 to 30.
 fn late_metadata_requests(link: &Link, now: Instant) -> usize {
-    link.times(ApiKey::Metadata).into_iter().filter(|at| now.since(*at) < ms(10_000)).count()
+    link.times(ApiKey::Metadata)
+        .into_iter()
+        .filter(|at| now.since(*at) < ms(10_000))
+        .count()
 }
 
 fn list_offsets(topic: &str) -> AdminCall {
@@ -214,7 +326,10 @@ fn requests_for_missing_topics_slow_down_although_new_calls_keep_coming() {
     let (admin, of_admin) = rig.behind(Link::default(), Admin::new(client("admin"), ms(30_000)));
     for number in 0..300 {
         let topic = format!("missing-{number}");
-        producer.call(&mut rig.bench.world, send_to(&topic, vec![record("a", "a:1")], -1, None));
+        producer.call(
+            &mut rig.bench.world,
+            send_to(&topic, vec![record("a", "a:1")], -1, None),
+        );
         admin.call(&mut rig.bench.world, list_offsets("missing"));
         rig.run_for(ms(100));
     }
@@ -228,7 +343,8 @@ fn requests_for_missing_topics_slow_down_although_new_calls_keep_coming() {
 #[test]
 fn requests_for_metadata_slow_down_while_a_leader_is_down_although_new_calls_keep_coming() {
     let mut rig = Rig::new(1);
-    rig.bench.create_topic_through(rig.controller(), TOPIC, 1, 1);
+    rig.bench
+        .create_topic_through(rig.controller(), TOPIC, 1, 1);
     rig.bench.settled(TOPIC, 1, 1);
     let (admin, link) = rig.behind(Link::default(), Admin::new(client("admin"), ms(2000)));
     rig.answer(&admin, list_offsets(TOPIC), ms(1000)).unwrap();
@@ -243,7 +359,10 @@ fn requests_for_metadata_slow_down_while_a_leader_is_down_although_new_calls_kee
 
     // At first the metadata looks healthy, because the leader is not fenced yet.
     let times = link.borrow().times(ApiKey::Metadata);
-    let early = times.iter().filter(|at| (began..began + ms(1000)).contains(at)).count();
+    let early = times
+        .iter()
+        .filter(|at| (began..began + ms(1000)).contains(at))
+        .count();
     assert!(early <= 22, "{early} requests in the first second");
     let late = late_metadata_requests(&link.borrow(), rig.now());
     assert!(late <= 25, "{late} requests in 10 s");
@@ -254,7 +373,13 @@ fn the_creation_of_a_topic_waits_briefly_for_a_paused_broker_and_not_for_a_crash
     for (has_crashed, limit) in [(false, ms(150)), (true, ms(50))] {
         let mut rig = Rig::new(1);
         let controller = rig.controller();
-        let other = rig.bench.world.ids().into_iter().find(|id| *id != controller).unwrap();
+        let other = rig
+            .bench
+            .world
+            .ids()
+            .into_iter()
+            .find(|id| *id != controller)
+            .unwrap();
         match has_crashed {
             true => rig.bench.world.crash(other),
             false => rig.bench.world.pause(other),
@@ -270,7 +395,12 @@ fn the_creation_of_a_topic_waits_briefly_for_a_paused_broker_and_not_for_a_crash
 /// Sends to 20 topics, one after the other. Each send must end before a grown backoff would.
 fn send_to_each_topic(rig: &mut Rig, producer: &Handle<Producer>) {
     for number in 0..20 {
-        let call = send_to(&format!("topic-{number}"), vec![record("a", "a:1")], -1, None);
+        let call = send_to(
+            &format!("topic-{number}"),
+            vec![record("a", "a:1")],
+            -1,
+            None,
+        );
         rig.answer(producer, call, ms(100)).unwrap();
     }
 }
@@ -281,8 +411,12 @@ fn requests_for_a_refused_topic_slow_down_although_new_calls_keep_coming() {
     let (producer, link) = rig.behind(Link::default(), producer("writer"));
     let began = rig.now();
     while rig.now().since(began) < ms(20_000) {
-        rig.answer(&producer, send_to("no spaces", vec![record("a", "a:1")], -1, None), ms(2000))
-            .unwrap_err();
+        rig.answer(
+            &producer,
+            send_to("no spaces", vec![record("a", "a:1")], -1, None),
+            ms(2000),
+        )
+        .unwrap_err();
     }
 
     let count = late_metadata_requests(&link.borrow(), rig.now());
@@ -293,7 +427,8 @@ fn requests_for_a_refused_topic_slow_down_although_new_calls_keep_coming() {
 fn a_send_to_a_missing_topic_does_not_slow_down_later_sends() {
     let mut rig = Rig::with_configs(1, &[("auto.create.topics.enable", "false")]);
     for number in 0..20 {
-        rig.bench.create_topic_through(rig.controller(), &format!("topic-{number}"), 1, 1);
+        rig.bench
+            .create_topic_through(rig.controller(), &format!("topic-{number}"), 1, 1);
     }
     let producer = rig.producer(producer_options());
     let misspelt = send_to("tpoic", vec![record("a", "a:1")], -1, Some(ms(5000)));

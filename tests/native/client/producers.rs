@@ -41,26 +41,45 @@ fn records_acknowledged_while_a_leader_crashes_are_there_once_and_in_order() {
 fn two_hundred_thousand_sends_before_the_first_answer_are_delivered_in_order() {
     const SENDS: i64 = 200_000;
     let mut rig = Rig::with_topic(1, 1);
-    let producer = rig.producer(ProducerOptions { buffer_bytes: 1 << 26, ..producer_options() });
+    let producer = rig.producer(ProducerOptions {
+        buffer_bytes: 1 << 26,
+        ..producer_options()
+    });
     for _ in 0..SENDS {
-        let record = ProducerRecord { value: Some("x".into()), ..ProducerRecord::default() };
+        let record = ProducerRecord {
+            value: Some("x".into()),
+            ..ProducerRecord::default()
+        };
         producer.call(&mut rig.bench.world, send(vec![record]));
     }
-    rig.run_until(ms(30_000), "all sends are answered", |_| producer.look().unanswered().is_empty());
-    let offsets = producer.take_replies().into_iter().map(|(_, call, result)| match result {
-        Ok(ProducerReply::Sent(results)) => (call, results[0].base_offset),
-        other => panic!("{other:?}"),
+    rig.run_until(ms(30_000), "all sends are answered", |_| {
+        producer.look().unanswered().is_empty()
     });
+    let offsets = producer
+        .take_replies()
+        .into_iter()
+        .map(|(_, call, result)| match result {
+            Ok(ProducerReply::Sent(results)) => (call, results[0].base_offset),
+            other => panic!("{other:?}"),
+        });
     let mut offsets: Vec<_> = offsets.collect();
     offsets.sort();
-    assert!(offsets.into_iter().map(|(_, offset)| offset).eq((0..SENDS).map(Some)));
+    assert!(
+        offsets
+            .into_iter()
+            .map(|(_, offset)| offset)
+            .eq((0..SENDS).map(Some))
+    );
 }
 
 #[test]
 fn a_producer_continues_through_random_crashes_and_cut_links() {
     for seed in 0..40 {
         let mut rng = Rng::new(seed);
-        let latencies = Latencies { network_max: ms(1 + rng.below(15)), storage_max: ms(1 + rng.below(20)) };
+        let latencies = Latencies {
+            network_max: ms(1 + rng.below(15)),
+            storage_max: ms(1 + rng.below(20)),
+        };
         let mut rig = Rig::with(seed, latencies);
         rig.create_topic(6);
         let producer = rig.producer(producer_options());
@@ -87,7 +106,11 @@ fn a_producer_continues_through_random_crashes_and_cut_links() {
             load.gather();
         }
         load.finish(&mut rig);
-        assert!(load.failed.is_empty(), "seed {seed}: {:?}", &load.failed[..load.failed.len().min(3)]);
+        assert!(
+            load.failed.is_empty(),
+            "seed {seed}: {:?}",
+            &load.failed[..load.failed.len().min(3)]
+        );
         load.check(&mut rig, 6);
     }
 }
@@ -95,18 +118,32 @@ fn a_producer_continues_through_random_crashes_and_cut_links() {
 #[test]
 fn records_are_delivered_with_every_codec_with_acks_0_and_1_and_on_close() {
     let each_codec = Compression::ALL.map(|codec| (-1, codec));
-    for (acks, compression) in [(0, Compression::None), (1, Compression::Zstd)].into_iter().chain(each_codec)
+    for (acks, compression) in [(0, Compression::None), (1, Compression::Zstd)]
+        .into_iter()
+        .chain(each_codec)
     {
         let mut rig = Rig::with_topic(3, 3);
-        let producer =
-            rig.producer(ProducerOptions { linger: ms(100), batch_bytes: 500, ..producer_options() });
+        let producer = rig.producer(ProducerOptions {
+            linger: ms(100),
+            batch_bytes: 500,
+            ..producer_options()
+        });
         let world = &mut rig.bench.world;
         for n in 0..200 {
             let records = vec![record(&format!("k{}", n % 5), &format!("k{}:{n}", n % 5))];
             let topics = vec![(TopicName::from(TOPIC), records)];
-            producer.call(world, ProducerCall::Send { topics, acks, compression, timeout: None });
+            producer.call(
+                world,
+                ProducerCall::Send {
+                    topics,
+                    acks,
+                    compression,
+                    timeout: None,
+                },
+            );
         }
-        rig.answer_kept(&producer, ProducerCall::Close, ms(5000)).unwrap();
+        rig.answer_kept(&producer, ProducerCall::Close, ms(5000))
+            .unwrap();
         let replies = producer.take_replies();
         assert_eq!(replies.len(), 201);
         for (_, call, result) in &replies {
@@ -122,7 +159,9 @@ fn records_are_delivered_with_every_codec_with_acks_0_and_1_and_on_close() {
         rig.run_for(ms(1000));
         let logs = rig.logs(3);
         assert_eq!(logs.iter().map(Vec::len).sum::<usize>(), 200, "acks {acks}");
-        let closed = rig.answer(&producer, send(vec![record("a", "a:1")]), ms(10)).unwrap_err();
+        let closed = rig
+            .answer(&producer, send(vec![record("a", "a:1")]), ms(10))
+            .unwrap_err();
         assert_eq!(closed.kind, FailureKind::Closed);
     }
 }
@@ -142,15 +181,25 @@ fn a_send_fails_with_the_brokers_error_by_its_deadline() {
     let answer = rig.answer(&producer, send(vec![larger]), ms(3000));
     assert_eq!(protocol_error(answer), ErrorCode::MessageTooLarge);
     // The producer still works.
-    rig.answer(&producer, send(vec![record("a", "a:2")]), ms(3000)).unwrap();
+    rig.answer(&producer, send(vec![record("a", "a:2")]), ms(3000))
+        .unwrap();
     let invalid = send_to(TOPIC, vec![record("a", "a:2")], 2, None);
-    assert_eq!(rig.answer(&producer, invalid, ms(10)).unwrap_err().kind, FailureKind::Invalid);
+    assert_eq!(
+        rig.answer(&producer, invalid, ms(10)).unwrap_err().kind,
+        FailureKind::Invalid
+    );
     let invalid = send_to("no good", vec![record("a", "a:2")], -1, None);
-    assert_eq!(protocol_error(rig.answer(&producer, invalid, ms(3000))), ErrorCode::InvalidTopicException);
-    rig.answer(&producer, send_to(TOPIC, vec![], -1, None), ms(10)).unwrap();
-    let Ok(ProducerReply::Partitions(partitions)) =
-        rig.answer(&producer, ProducerCall::Partitions(TopicName::from(TOPIC)), ms(3000))
-    else {
+    assert_eq!(
+        protocol_error(rig.answer(&producer, invalid, ms(3000))),
+        ErrorCode::InvalidTopicException
+    );
+    rig.answer(&producer, send_to(TOPIC, vec![], -1, None), ms(10))
+        .unwrap();
+    let Ok(ProducerReply::Partitions(partitions)) = rig.answer(
+        &producer,
+        ProducerCall::Partitions(TopicName::from(TOPIC)),
+        ms(3000),
+    ) else {
         panic!()
     };
     assert_eq!(partitions.len(), 2);
@@ -171,9 +220,16 @@ fn an_unknown_topic_is_created_or_waited_for_until_the_deadline() {
     let called_at = rig.now();
     let turns = producer.look().turns;
     let sent = send_to("fresh", vec![record("a", "a:2")], -1, Some(ms(2000)));
-    assert_eq!(protocol_error(rig.answer(&producer, sent, ms(2010))), ErrorCode::UnknownTopicOrPartition);
+    assert_eq!(
+        protocol_error(rig.answer(&producer, sent, ms(2010))),
+        ErrorCode::UnknownTopicOrPartition
+    );
     assert_eq!(rig.now().since(called_at), ms(2000));
-    assert!(producer.look().turns - turns < 100, "{} turns", producer.look().turns - turns);
+    assert!(
+        producer.look().turns - turns < 100,
+        "{} turns",
+        producer.look().turns - turns
+    );
 }
 
 #[test]
@@ -181,21 +237,33 @@ fn a_send_fails_with_too_few_replicas_and_succeeds_when_they_are_back() {
     for seed in 0..10 {
         let mut rig = Rig::with_topic(seed, 3);
         let producer = rig.producer(producer_options());
-        rig.answer(&producer, send(vec![record("a", "a:1")]), ms(3000)).unwrap();
+        rig.answer(&producer, send(vec![record("a", "a:1")]), ms(3000))
+            .unwrap();
         // Stops all brokers but the controller.
         let controller = rig.controller();
-        let others: Vec<BrokerId> =
-            rig.bench.world.ids().into_iter().filter(|id| *id != controller).collect();
+        let others: Vec<BrokerId> = rig
+            .bench
+            .world
+            .ids()
+            .into_iter()
+            .filter(|id| *id != controller)
+            .collect();
         rig.bench.world.crash(others[0]);
         rig.run_for(ms(3000));
         rig.bench.world.crash(others[1]);
         rig.run_for(ms(200));
         let called_at = rig.now();
-        let answer =
-            rig.answer(&producer, send_to(TOPIC, vec![record("a", "a:2")], -1, Some(ms(4000))), ms(4010));
+        let answer = rig.answer(
+            &producer,
+            send_to(TOPIC, vec![record("a", "a:2")], -1, Some(ms(4000))),
+            ms(4010),
+        );
         let error = answer.unwrap_err();
         // A client takes a turn every 5 ms at most.
-        assert!(rig.now().since(called_at) <= ms(4005), "seed {seed}: {error:?}");
+        assert!(
+            rig.now().since(called_at) <= ms(4005),
+            "seed {seed}: {error:?}"
+        );
         let said = matches!(
             error.kind,
             FailureKind::Protocol(
@@ -209,10 +277,15 @@ fn a_send_fails_with_too_few_replicas_and_succeeds_when_they_are_back() {
         for id in others {
             rig.bench.world.start(id);
         }
-        rig.answer(&producer, send(vec![record("a", "a:3")]), ms(10_000)).unwrap();
+        rig.answer(&producer, send(vec![record("a", "a:3")]), ms(10_000))
+            .unwrap();
         let log = rig.logs(3).concat();
         for value in ["a:1", "a:3"] {
-            assert_eq!(log.iter().filter(|found| *found == value).count(), 1, "seed {seed}: {log:?}");
+            assert_eq!(
+                log.iter().filter(|found| *found == value).count(),
+                1,
+                "seed {seed}: {log:?}"
+            );
         }
     }
 }
@@ -221,15 +294,33 @@ fn a_send_fails_with_too_few_replicas_and_succeeds_when_they_are_back() {
 fn a_producer_gets_its_id_from_another_broker_when_the_one_it_asked_hangs() {
     for hanging in 1..=3 {
         let mut rig = Rig::with_topic(9, 3);
-        let client = ClientOptions { request_timeout: ms(30_000), ..client_options("producer") };
-        let producer =
-            rig.producer(ProducerOptions { client, delivery_timeout: ms(8000), ..producer_options() });
-        rig.answer(&producer, ProducerCall::Partitions(TopicName::from(TOPIC)), ms(3000)).unwrap();
+        let client = ClientOptions {
+            request_timeout: ms(30_000),
+            ..client_options("producer")
+        };
+        let producer = rig.producer(ProducerOptions {
+            client,
+            delivery_timeout: ms(8000),
+            ..producer_options()
+        });
+        rig.answer(
+            &producer,
+            ProducerCall::Partitions(TopicName::from(TOPIC)),
+            ms(3000),
+        )
+        .unwrap();
         rig.bench.world.pause(BrokerId(hanging));
         let led = |partition: &i32| rig.bench.leader(TOPIC, *partition) != BrokerId(hanging);
         let partition = (0..3).find(led);
-        rig.answer(&producer, send(vec![ProducerRecord { partition, ..record("a", "a:1") }]), ms(8000))
-            .unwrap();
+        rig.answer(
+            &producer,
+            send(vec![ProducerRecord {
+                partition,
+                ..record("a", "a:1")
+            }]),
+            ms(8000),
+        )
+        .unwrap();
     }
 }
 
@@ -239,29 +330,41 @@ fn a_producer_finds_a_leader_soon_after_it_is_elected() {
     for seed in 1..=20 {
         let mut rig = Rig::with_topic(seed, 1);
         let producer = rig.producer(producer_options());
-        rig.answer(&producer, send(vec![record("a", "a:1")]), ms(3000)).unwrap();
+        rig.answer(&producer, send(vec![record("a", "a:1")]), ms(3000))
+            .unwrap();
         let killed = rig.bench.leader(TOPIC, 0);
         rig.bench.world.crash(killed);
         let call = producer.call(&mut rig.bench.world, send(vec![record("a", "a:2")]));
         let leads = |world: &World, id: BrokerId| {
-            world.broker(id).is_some_and(|broker| support::leader_in(broker, TOPIC, 0) == Some(id))
+            world
+                .broker(id)
+                .is_some_and(|broker| support::leader_in(broker, TOPIC, 0) == Some(id))
         };
         rig.run_until(ms(10_000), "another leads", |world| {
-            world.ids().into_iter().any(|id| id != killed && leads(world, id))
+            world
+                .ids()
+                .into_iter()
+                .any(|id| id != killed && leads(world, id))
         });
-        rig.run_until(ms(150), "it is acked", |_| !producer.look().unanswered().contains(&call));
+        rig.run_until(ms(150), "it is acked", |_| {
+            !producer.look().unanswered().contains(&call)
+        });
     }
 }
 
 #[test]
 fn a_send_to_a_missing_topic_fails_soon_if_topics_are_not_created_automatically() {
     let mut rig = Rig::new(3);
-    let producer = rig.producer(ProducerOptions { create_topics: false, ..producer_options() });
+    let producer = rig.producer(ProducerOptions {
+        create_topics: false,
+        ..producer_options()
+    });
     // Much shorter than the delivery timeout of 30 s.
     let answer = rig.answer(&producer, send(vec![record("a", "a:1")]), ms(7000));
     assert_eq!(protocol_error(answer), ErrorCode::UnknownTopicOrPartition);
     let admin = rig.admin();
-    let Ok(AdminReply::Topics(topics)) = rig.answer(&admin, AdminCall::FetchTopicMetadata(None), ms(3000))
+    let Ok(AdminReply::Topics(topics)) =
+        rig.answer(&admin, AdminCall::FetchTopicMetadata(None), ms(3000))
     else {
         panic!()
     };

@@ -17,7 +17,8 @@ use super::transactions::options_for;
 fn without_and_with<T>(bug: Mutation, scenario: fn(&mut Rig) -> T) -> [T; 2] {
     [None, Some(bug)].map(|bug| {
         let mut rig = Rig::with_topic(1, 2);
-        rig.bench.produce(rig.bench.leader(TOPIC, 0), TOPIC, 0, b"first");
+        rig.bench
+            .produce(rig.bench.leader(TOPIC, 0), TOPIC, 0, b"first");
         switch_on(bug);
         let outcome = scenario(&mut rig);
         switch_on(None);
@@ -30,7 +31,10 @@ fn reader() -> Consumer {
 }
 
 fn to(partition: i32) -> ProducerCall {
-    send(vec![ProducerRecord { partition: Some(partition), ..record("key", "second") }])
+    send(vec![ProducerRecord {
+        partition: Some(partition),
+        ..record("key", "second")
+    }])
 }
 
 #[test]
@@ -38,11 +42,22 @@ fn a_leader_still_serves_followers_that_have_sent_an_invalid_request() {
     let is_acked = without_and_with(Mutation::RefusedRequestClosesPeer, |rig| {
         let (leader, now) = (rig.bench.leader(TOPIC, 0), rig.now());
         for broker in rig.bench.world.ids().into_iter().filter(|id| *id != leader) {
-            let from = Conn::Peer { broker, lane: Lane::ReplicaFetch, outbound: false };
+            let from = Conn::Peer {
+                broker,
+                lane: Lane::ReplicaFetch,
+                outbound: false,
+            };
             let bytes = Bytes::from_static(b"\0\0\0\x08nonsense");
-            rig.bench.world.broker_mut(leader).unwrap().handle(now, Input::Frame { from, bytes });
+            rig.bench
+                .world
+                .broker_mut(leader)
+                .unwrap()
+                .handle(now, Input::Frame { from, bytes });
         }
-        let producer = rig.producer(ProducerOptions { delivery_timeout: ms(1000), ..producer_options() });
+        let producer = rig.producer(ProducerOptions {
+            delivery_timeout: ms(1000),
+            ..producer_options()
+        });
         rig.answer(&producer, to(0), ms(2000)).is_ok()
     });
     assert_eq!(is_acked, [true, false]);
@@ -54,10 +69,13 @@ fn a_fetch_names_the_leader_epoch_so_that_an_old_leader_can_refuse_it() {
         let (consumer, link) = rig.behind(Link::default(), reader());
         start(rig, &consumer);
         poll(rig, &consumer, ms(5000));
-        link.take().requests.iter().find_map(|(_, request)| match &request.body {
-            Request::Fetch(fetch) => Some(fetch.topics[0].partitions[0].current_leader_epoch),
-            _ => None,
-        })
+        link.take()
+            .requests
+            .iter()
+            .find_map(|(_, request)| match &request.body {
+                Request::Fetch(fetch) => Some(fetch.topics[0].partitions[0].current_leader_epoch),
+                _ => None,
+            })
     });
     assert_eq!(epoch, [Some(0), Some(-1)]);
 }
@@ -67,8 +85,14 @@ fn a_consumer_does_not_wait_for_an_offset_lookup_from_before_a_seek() {
     let read = without_and_with(Mutation::StaleLookupStalls, |rig| {
         let (consumer, link) = rig.behind(Link::default(), reader());
         start(rig, &consumer);
-        rig.run_until(ms(5000), "a lookup", |_| !link.borrow().times(ApiKey::ListOffsets).is_empty());
-        let seek = ConsumerCall::Seek { topic: TopicName::from(TOPIC), partition: 0, offset: EARLIEST };
+        rig.run_until(ms(5000), "a lookup", |_| {
+            !link.borrow().times(ApiKey::ListOffsets).is_empty()
+        });
+        let seek = ConsumerCall::Seek {
+            topic: TopicName::from(TOPIC),
+            partition: 0,
+            offset: EARLIEST,
+        };
         rig.answer(&consumer, seek, ms(10)).unwrap();
         poll(rig, &consumer, ms(5000))
     });
@@ -80,7 +104,14 @@ fn a_new_member_waits_for_a_pending_commit() {
     let read_again = without_and_with(Mutation::UnstableOffsets, |rig| {
         let producer = rig.producer(options_for("shop", ms(60_000)));
         let (group, offsets) = ("readers".to_owned(), vec![(TopicName::from(TOPIC), 0, 1)]);
-        for call in [ProducerCall::Begin, ProducerCall::SendOffsets { group, member: None, offsets }] {
+        for call in [
+            ProducerCall::Begin,
+            ProducerCall::SendOffsets {
+                group,
+                member: None,
+                offsets,
+            },
+        ] {
             rig.answer(&producer, call, ms(5000)).unwrap();
         }
         let (consumer, _) = rig.behind(Link::default(), reader());
@@ -89,8 +120,17 @@ fn a_new_member_waits_for_a_pending_commit() {
         for call in [to(0), ProducerCall::End { commit: true }] {
             rig.answer(&producer, call, ms(5000)).unwrap();
         }
-        let polled = rig.answer(&consumer, ConsumerCall::Poll { batches_max: 1, wait: ms(5000) }, ms(6000));
-        let Ok(ConsumerReply::Batches(batches)) = polled else { panic!() };
+        let polled = rig.answer(
+            &consumer,
+            ConsumerCall::Poll {
+                batches_max: 1,
+                wait: ms(5000),
+            },
+            ms(6000),
+        );
+        let Ok(ConsumerReply::Batches(batches)) = polled else {
+            panic!()
+        };
         batches[0].records[0].offset.0 == 0
     });
     assert_eq!(read_again, [false, true]);
@@ -102,7 +142,9 @@ fn a_partition_that_appears_between_two_assignments_of_one_generation_is_assigne
         let (consumer, link) = rig.behind(Link::default(), reader());
         link.borrow_mut().change = Some(Box::new(|response| {
             if let Response::Metadata(body) = response {
-                body.topics.iter_mut().for_each(|topic| topic.partitions.truncate(1));
+                body.topics
+                    .iter_mut()
+                    .for_each(|topic| topic.partitions.truncate(1));
             }
         }));
         start(rig, &consumer);
@@ -110,7 +152,10 @@ fn a_partition_that_appears_between_two_assignments_of_one_generation_is_assigne
         rig.run_until(ms(5000), "an assignment", |_| syncs() == 1);
         // The coordinator can't replicate the first assignment until the member has reconnected and sent another.
         let (ids, coordinator) = (rig.bench.world.ids(), rig.coordinator());
-        let follower = *ids.iter().find(|id| ![coordinator, rig.controller()].contains(id)).unwrap();
+        let follower = *ids
+            .iter()
+            .find(|id| ![coordinator, rig.controller()].contains(id))
+            .unwrap();
         rig.bench.world.set_cut(follower, coordinator, true);
         rig.run_for(ms(20));
         link.borrow_mut().change = None;
@@ -118,10 +163,16 @@ fn a_partition_that_appears_between_two_assignments_of_one_generation_is_assigne
         rig.run_until(ms(5000), "another assignment", |_| syncs() == 2);
         rig.bench.world.set_cut(follower, coordinator, false);
         rig.run_for(ms(8000));
-        consumer.take_events().into_iter().rev().find_map(|(_, event)| match event {
-            ConsumerEvent::Assigned { partitions, .. } => Some(partitions.values().flatten().count()),
-            _ => None,
-        })
+        consumer
+            .take_events()
+            .into_iter()
+            .rev()
+            .find_map(|(_, event)| match event {
+                ConsumerEvent::Assigned { partitions, .. } => {
+                    Some(partitions.values().flatten().count())
+                }
+                _ => None,
+            })
     });
     assert_eq!(assigned, [Some(2), Some(1)]);
 }
@@ -131,7 +182,10 @@ fn a_batch_that_a_deposed_leader_has_appended_is_not_sent_under_a_new_producer_i
     let log = without_and_with(Mutation::DeposedMeansNotAppended, |rig| {
         let (producer, link) = rig.behind(Link::default(), Producer::new(producer_options(), 1));
         // The failure in the second partition makes the producer need a new id.
-        let errors = [ErrorCode::NotLeaderOrFollower, ErrorCode::UnsupportedForMessageFormat];
+        let errors = [
+            ErrorCode::NotLeaderOrFollower,
+            ErrorCode::UnsupportedForMessageFormat,
+        ];
         link.borrow_mut().change = Some(Box::new(move |response| {
             if let Response::Produce(body) = response {
                 for partition in &mut body.responses[0].partition_responses {
@@ -143,7 +197,9 @@ fn a_batch_that_a_deposed_leader_has_appended_is_not_sent_under_a_new_producer_i
         rig.run_for(ms(500));
         rig.answer(&producer, to(1), ms(5000)).unwrap_err();
         link.borrow_mut().change = None;
-        rig.run_until(ms(5000), "the first send ends", |_| producer.look().unanswered().is_empty());
+        rig.run_until(ms(5000), "the first send ends", |_| {
+            producer.look().unanswered().is_empty()
+        });
         rig.logs(2)[0].join(" ")
     });
     assert_eq!(log, ["first second", "first second second"]);

@@ -53,10 +53,18 @@ fn event<C: Client<Event = ConsumerEvent>>(
     is_such: impl Fn(&ConsumerEvent) -> bool,
 ) -> Result<(), ClientError> {
     let ends = |event: &ConsumerEvent| match event {
-        ConsumerEvent::Crashed(error) | ConsumerEvent::PartitionFailed(error) => Some(Err(error.clone())),
+        ConsumerEvent::Crashed(error) | ConsumerEvent::PartitionFailed(error) => {
+            Some(Err(error.clone()))
+        }
         event => is_such(event).then_some(Ok(())),
     };
-    let end = || client.look().events.iter().find_map(|(_, event)| ends(event));
+    let end = || {
+        client
+            .look()
+            .events
+            .iter()
+            .find_map(|(_, event)| ends(event))
+    };
     rig.run_until(SOON, "an event", |_| end().is_some());
     end().unwrap()
 }
@@ -87,8 +95,14 @@ fn one_record() -> ProducerCall {
 
 fn producer(idempotent: bool) -> Program {
     Box::new(move |run| {
-        let options = ProducerOptions { idempotent, delivery_timeout: LONG, ..producer_options() };
-        run.with(Producer::new(options, 1), |rig, client| rig.answer(client, one_record(), SOON).map(drop))
+        let options = ProducerOptions {
+            idempotent,
+            delivery_timeout: LONG,
+            ..producer_options()
+        };
+        run.with(Producer::new(options, 1), |rig, client| {
+            rig.answer(client, one_record(), SOON).map(drop)
+        })
     })
 }
 
@@ -96,11 +110,25 @@ fn transaction(release: Option<Release>) -> Program {
     Box::new(move |run| {
         run.link.borrow_mut().release = release;
         let (group, offsets) = (run.name.clone(), vec![(TopicName::from(TOPIC), 0, 1)]);
-        let offsets = ProducerCall::SendOffsets { group, member: None, offsets };
-        run.with(Producer::new(options_for(&run.name, LONG), 1), |rig, client| {
-            let calls = [ProducerCall::Begin, one_record(), offsets, ProducerCall::End { commit: true }];
-            calls.into_iter().try_for_each(|call| rig.answer(client, call, SOON).map(drop))
-        })
+        let offsets = ProducerCall::SendOffsets {
+            group,
+            member: None,
+            offsets,
+        };
+        run.with(
+            Producer::new(options_for(&run.name, LONG), 1),
+            |rig, client| {
+                let calls = [
+                    ProducerCall::Begin,
+                    one_record(),
+                    offsets,
+                    ProducerCall::End { commit: true },
+                ];
+                calls
+                    .into_iter()
+                    .try_for_each(|call| rig.answer(client, call, SOON).map(drop))
+            },
+        )
     })
 }
 
@@ -112,15 +140,36 @@ fn copier(release: Option<Release>) -> Program {
         let mut batch = BatchBuilder::new(BatchOptions::default());
         batch.push(1, None, Some(b"copied"), &[]);
         let calls = [
-            BatchCall::ListOffset { topic: topic(), partition: 0, bound: Bound::HighWatermark },
-            BatchCall::ReadCommitted { topic: topic(), partition: 0, offsets: Offset(0)..Offset(1) },
+            BatchCall::ListOffset {
+                topic: topic(),
+                partition: 0,
+                bound: Bound::HighWatermark,
+            },
+            BatchCall::ReadCommitted {
+                topic: topic(),
+                partition: 0,
+                offsets: Offset(0)..Offset(1),
+            },
             BatchCall::Init(Writes::InTransactions(LONG)),
-            BatchCall::Basic(CopierCall::Append { topic: topic(), partition: 0, batches: batch.build() }),
-            BatchCall::Commit { group: run.name.clone(), topic: topic(), offsets: vec![(0, Offset(1))] },
+            BatchCall::Basic(CopierCall::Append {
+                topic: topic(),
+                partition: 0,
+                batches: batch.build(),
+            }),
+            BatchCall::Commit {
+                group: run.name.clone(),
+                topic: topic(),
+                offsets: vec![(0, Offset(1))],
+            },
         ];
-        run.with(BatchClient::new(client_options("copier"), LONG, Some(run.name.clone())), |rig, client| {
-            calls.into_iter().try_for_each(|call| rig.answer(client, call, SOON).map(drop))
-        })
+        run.with(
+            BatchClient::new(client_options("copier"), LONG, Some(run.name.clone())),
+            |rig, client| {
+                calls
+                    .into_iter()
+                    .try_for_each(|call| rig.answer(client, call, SOON).map(drop))
+            },
+        )
     })
 }
 
@@ -135,20 +184,42 @@ fn consumer(protocol: Option<GroupProtocol>) -> Program {
             let topic = TopicName::from(TOPIC);
             rig.answer(
                 client,
-                ConsumerCall::Subscribe { topics: vec![topic.clone()], from_beginning: true },
+                ConsumerCall::Subscribe {
+                    topics: vec![topic.clone()],
+                    from_beginning: true,
+                },
                 SOON,
             )?;
             rig.answer(client, ConsumerCall::Start, SOON)?;
-            let poll = ConsumerCall::Poll { batches_max: 1, wait: ms(100) };
-            let read = records(rig, client, |rig| match rig.answer(client, poll.clone(), SOON) {
-                Ok(ConsumerReply::Batches(batches)) => batches.first().map(|batch| batch.offsets().1),
-                other => panic!("{other:?}"),
+            let poll = ConsumerCall::Poll {
+                batches_max: 1,
+                wait: ms(100),
+            };
+            let read = records(rig, client, |rig| {
+                match rig.answer(client, poll.clone(), SOON) {
+                    Ok(ConsumerReply::Batches(batches)) => {
+                        batches.first().map(|batch| batch.offsets().1)
+                    }
+                    other => panic!("{other:?}"),
+                }
             });
             let result = read.and_then(|next| {
-                rig.answer(client, ConsumerCall::Processed { topic, partition: 0, next }, SOON)?;
+                rig.answer(
+                    client,
+                    ConsumerCall::Processed {
+                        topic,
+                        partition: 0,
+                        next,
+                    },
+                    SOON,
+                )?;
                 if protocol.is_some() {
-                    event(rig, client, |event| matches!(event, ConsumerEvent::Committed(_)))?;
-                    event(rig, client, |event| matches!(event, ConsumerEvent::Heartbeat))?;
+                    event(rig, client, |event| {
+                        matches!(event, ConsumerEvent::Committed(_))
+                    })?;
+                    event(rig, client, |event| {
+                        matches!(event, ConsumerEvent::Heartbeat)
+                    })?;
                 }
                 Ok(())
             });
@@ -161,9 +232,21 @@ fn consumer(protocol: Option<GroupProtocol>) -> Program {
 fn share_consumer() -> Program {
     Box::new(|run| {
         let admin = run.rig.admin();
-        let earliest = vec![("share.auto.offset.reset".to_owned(), Some("earliest".to_owned()))];
+        let earliest = vec![(
+            "share.auto.offset.reset".to_owned(),
+            Some("earliest".to_owned()),
+        )];
         let resources = vec![(32, run.name.clone(), earliest)];
-        run.rig.answer(&admin, AdminCall::AlterConfigs { resources, validate_only: false }, SOON).unwrap();
+        run.rig
+            .answer(
+                &admin,
+                AdminCall::AlterConfigs {
+                    resources,
+                    validate_only: false,
+                },
+                SOON,
+            )
+            .unwrap();
         run.rig.clients.kill(&mut run.rig.bench.world, &admin);
         run.rig.run_for(ms(200));
         let options = ShareOptions {
@@ -177,14 +260,33 @@ fn share_consumer() -> Program {
             extends_locks: true,
         };
         run.with(ShareConsumer::new(options), |rig, client| {
-            rig.answer(client, ShareCall::Subscribe(vec![TopicName::from(TOPIC)]), SOON)?;
+            rig.answer(
+                client,
+                ShareCall::Subscribe(vec![TopicName::from(TOPIC)]),
+                SOON,
+            )?;
             rig.answer(client, ShareCall::Start, SOON)?;
-            let poll = ShareCall::Poll { records_max: 1, wait: ms(100) };
-            let delivery = records(rig, client, |rig| match rig.answer(client, poll.clone(), SOON) {
-                Ok(ShareReply::Batches(batches)) => batches.first().map(|batch| batch.first_delivery),
-                other => panic!("{other:?}"),
+            let poll = ShareCall::Poll {
+                records_max: 1,
+                wait: ms(100),
+            };
+            let delivery = records(rig, client, |rig| {
+                match rig.answer(client, poll.clone(), SOON) {
+                    Ok(ShareReply::Batches(batches)) => {
+                        batches.first().map(|batch| batch.first_delivery)
+                    }
+                    other => panic!("{other:?}"),
+                }
             })?;
-            rig.answer(client, ShareCall::Acknowledge { delivery, outcome: Outcome::Accept }, SOON).map(drop)
+            rig.answer(
+                client,
+                ShareCall::Acknowledge {
+                    delivery,
+                    outcome: Outcome::Accept,
+                },
+                SOON,
+            )
+            .map(drop)
         })
     })
 }
@@ -193,7 +295,9 @@ fn admin(calls: fn(String) -> Vec<AdminCall>) -> Program {
     Box::new(move |run| {
         let calls = calls(run.name.clone());
         run.with(Admin::new(client_options("admin"), LONG), |rig, client| {
-            calls.into_iter().try_for_each(|call| rig.answer(client, call, SOON).map(drop))
+            calls
+                .into_iter()
+                .try_for_each(|call| rig.answer(client, call, SOON).map(drop))
         })
     })
 }
@@ -208,13 +312,33 @@ fn topic_calls(name: String) -> Vec<AdminCall> {
     };
     vec![
         AdminCall::FetchTopicMetadata(Some(vec![topic()])),
-        AdminCall::ListOffsets { topic: topic(), timestamp: -1, partitions: None, read_committed: false },
+        AdminCall::ListOffsets {
+            topic: topic(),
+            timestamp: -1,
+            partitions: None,
+            read_committed: false,
+        },
         AdminCall::DescribeConfigs(vec![(2, topic())]),
-        AdminCall::AlterConfigs { resources: vec![(2, topic(), Vec::new())], validate_only: true },
-        AdminCall::CreatePartitions { topics: vec![(topic(), 2, Vec::new())], validate_only: true },
-        AdminCall::DeleteRecords { topic: topic(), partitions: vec![(0, 0)] },
-        AdminCall::DescribeProducers { topic: topic(), partitions: None },
-        AdminCall::CreateTopics { topics: vec![new], validate_only: false },
+        AdminCall::AlterConfigs {
+            resources: vec![(2, topic(), Vec::new())],
+            validate_only: true,
+        },
+        AdminCall::CreatePartitions {
+            topics: vec![(topic(), 2, Vec::new())],
+            validate_only: true,
+        },
+        AdminCall::DeleteRecords {
+            topic: topic(),
+            partitions: vec![(0, 0)],
+        },
+        AdminCall::DescribeProducers {
+            topic: topic(),
+            partitions: None,
+        },
+        AdminCall::CreateTopics {
+            topics: vec![new],
+            validate_only: false,
+        },
         AdminCall::DeleteTopics(vec![name]),
     ]
 }
@@ -222,8 +346,15 @@ fn topic_calls(name: String) -> Vec<AdminCall> {
 fn group_calls(group: String) -> Vec<AdminCall> {
     vec![
         AdminCall::DescribeGroups(vec![group.clone()]),
-        AdminCall::SetOffsets { group: group.clone(), topic: TOPIC.to_owned(), partitions: vec![(0, 0)] },
-        AdminCall::FetchOffsets { group: group.clone(), topics: Some(vec![(TOPIC.to_owned(), vec![0])]) },
+        AdminCall::SetOffsets {
+            group: group.clone(),
+            topic: TOPIC.to_owned(),
+            partitions: vec![(0, 0)],
+        },
+        AdminCall::FetchOffsets {
+            group: group.clone(),
+            topics: Some(vec![(TOPIC.to_owned(), vec![0])]),
+        },
         AdminCall::ListGroups,
         AdminCall::DeleteGroups(vec![group]),
     ]
@@ -252,24 +383,72 @@ struct Case {
 
 fn cases() -> Vec<Case> {
     use ApiKey::*;
-    let case = |name, program, optional, needs| Case { name, program, optional, needs };
-    let incremental = GroupProtocol::Consumer { member_id: "member".to_owned(), assignor: None };
+    let case = |name, program, optional, needs| Case {
+        name,
+        program,
+        optional,
+        needs,
+    };
+    let incremental = GroupProtocol::Consumer {
+        member_id: "member".to_owned(),
+        assignor: None,
+    };
     // Every broker that has one of these two protocols has topic ids and member epochs, too.
     let ids = &[(Metadata, 10), (OffsetCommit, 9)][..];
     vec![
         case("plain", producer(false), &[][..], &[][..]),
         case("idempotent", producer(true), &[], &[]),
         case("no-group", consumer(None), &[], &[]),
-        case("classic", consumer(Some(GroupProtocol::Classic)), &[LeaveGroup], &[]),
+        case(
+            "classic",
+            consumer(Some(GroupProtocol::Classic)),
+            &[LeaveGroup],
+            &[],
+        ),
         case("incremental", consumer(Some(incremental)), &[], ids),
         case("share", share_consumer(), &[], ids),
-        case("topics", admin(topic_calls), &[IncrementalAlterConfigs], &[]),
-        case("groups", admin(group_calls), &[ConsumerGroupDescribe, ShareGroupDescribe], &[]),
-        case("cluster", admin(cluster_calls), &[DescribeCluster], &[(FindCoordinator, 1)]),
-        case("transaction", transaction(None), &[], &[(FindCoordinator, 1)]),
-        case("copier-transaction", copier(None), &[], &[(FindCoordinator, 1)]),
-        case("old-copier-transaction", copier(Some(Release::V3_9)), &[], &[(FindCoordinator, 1)]),
-        case("old-transaction", transaction(Some(Release::V3_9)), &[], &[(FindCoordinator, 1)]),
+        case(
+            "topics",
+            admin(topic_calls),
+            &[IncrementalAlterConfigs],
+            &[],
+        ),
+        case(
+            "groups",
+            admin(group_calls),
+            &[ConsumerGroupDescribe, ShareGroupDescribe],
+            &[],
+        ),
+        case(
+            "cluster",
+            admin(cluster_calls),
+            &[DescribeCluster],
+            &[(FindCoordinator, 1)],
+        ),
+        case(
+            "transaction",
+            transaction(None),
+            &[],
+            &[(FindCoordinator, 1)],
+        ),
+        case(
+            "copier-transaction",
+            copier(None),
+            &[],
+            &[(FindCoordinator, 1)],
+        ),
+        case(
+            "old-copier-transaction",
+            copier(Some(Release::V3_9)),
+            &[],
+            &[(FindCoordinator, 1)],
+        ),
+        case(
+            "old-transaction",
+            transaction(Some(Release::V3_9)),
+            &[],
+            &[(FindCoordinator, 1)],
+        ),
     ]
 }
 
@@ -280,7 +459,10 @@ struct Table {
 
 impl Table {
     fn new() -> Self {
-        let configs = [("offsets.topic.num.partitions", "1"), ("transaction.state.log.num.partitions", "1")];
+        let configs = [
+            ("offsets.topic.num.partitions", "1"),
+            ("transaction.state.log.num.partitions", "1"),
+        ];
         let mut rig = Rig::with_configs(1, &configs);
         rig.create_topic(1);
         let mut table = Self { rig, runs: 0 };
@@ -291,8 +473,11 @@ impl Table {
     /// The program's result, its name for resources, and its link.
     fn run(&mut self, program: &Program, link: Link) -> (Result<(), ClientError>, String, Link) {
         self.runs += 1;
-        let mut run =
-            Run { rig: &mut self.rig, name: format!("run-{}", self.runs), link: Rc::new(link.into()) };
+        let mut run = Run {
+            rig: &mut self.rig,
+            name: format!("run-{}", self.runs),
+            link: Rc::new(link.into()),
+        };
         (program(&mut run), run.name.clone(), run.link.take())
     }
 
@@ -304,7 +489,8 @@ impl Table {
         // Admin calls about groups and the cluster name no topic that Metadata could refuse.
         let is_needed =
             |api: &ApiKey| *api != ApiKey::Metadata || !["groups", "cluster"].contains(&case.name);
-        apis.filter(|api| *api != ApiKey::ApiVersions && is_needed(api)).collect()
+        apis.filter(|api| *api != ApiKey::ApiVersions && is_needed(api))
+            .collect()
     }
 }
 
@@ -355,13 +541,21 @@ fn each_client_reports_a_fatal_error_of_each_request_at_once_with_its_resource()
         for api in table.apis(&case) {
             // As in Java's client, a consumer waits for a topic that has another error: somebody may still create it.
             let other = (api != Metadata).then_some(ErrorCode::InvalidRequest);
-            let codes =
-                denials(&case, api).iter().copied().chain([ErrorCode::UnsupportedVersion]).chain(other);
+            let codes = denials(&case, api)
+                .iter()
+                .copied()
+                .chain([ErrorCode::UnsupportedVersion])
+                .chain(other);
             for code in codes {
                 let what = format!("{}: {api:?} with {code}", case.name);
                 println!("{what}");
-                let (result, name, link) =
-                    table.run(&case.program, Link { refuses: Some((api, code)), ..Link::default() });
+                let (result, name, link) = table.run(
+                    &case.program,
+                    Link {
+                        refuses: Some((api, code)),
+                        ..Link::default()
+                    },
+                );
                 let is_avoided = api == LeaveGroup
                     || (code == ErrorCode::UnsupportedVersion && case.optional.contains(&api))
                     || (api == DescribeCluster && code == ErrorCode::ClusterAuthorizationFailed);
@@ -371,22 +565,40 @@ fn each_client_reports_a_fatal_error_of_each_request_at_once_with_its_resource()
                 }
                 let error = result.expect_err(&what);
                 let what = format!("{what}: {error:?}");
-                assert!(error.kind == FailureKind::Protocol(code) && !error.retriable(), "{what}");
+                assert!(
+                    error.kind == FailureKind::Protocol(code) && !error.retriable(),
+                    "{what}"
+                );
                 // A consumer may still leave its group afterwards.
-                assert!(table.rig.now().since(link.times(api)[0]) <= 2 * AT_ONCE, "{what}");
+                assert!(
+                    table.rig.now().since(link.times(api)[0]) <= 2 * AT_ONCE,
+                    "{what}"
+                );
                 let values = error.coded().values;
                 let names = |kind, name: &str| values.contains(&(kind, name.to_owned()));
                 let is_named = match code {
-                    ErrorCode::TopicAuthorizationFailed => names("topic", TOPIC) || names("topic", &name),
+                    ErrorCode::TopicAuthorizationFailed => {
+                        names("topic", TOPIC) || names("topic", &name)
+                    }
                     ErrorCode::GroupAuthorizationFailed => names("group", &name),
-                    ErrorCode::TransactionalIdAuthorizationFailed => names("transactionalId", &name),
+                    ErrorCode::TransactionalIdAuthorizationFailed => {
+                        names("transactionalId", &name)
+                    }
                     ErrorCode::UnsupportedVersion => error.message.contains(&format!("{api:?}")),
                     _ => true,
                 };
                 assert!(is_named, "{what}");
-                let has_reason =
-                    [FindCoordinator, ConsumerGroupHeartbeat, ShareGroupHeartbeat, ShareFetch, CreateTopics];
-                assert!(!has_reason.contains(&api) || error.message.starts_with(REASON), "{what}");
+                let has_reason = [
+                    FindCoordinator,
+                    ConsumerGroupHeartbeat,
+                    ShareGroupHeartbeat,
+                    ShareFetch,
+                    CreateTopics,
+                ];
+                assert!(
+                    !has_reason.contains(&api) || error.message.starts_with(REASON),
+                    "{what}"
+                );
             }
         }
     }
@@ -397,23 +609,37 @@ fn each_client_works_with_the_oldest_version_that_it_needs_and_names_one_that_is
     let mut table = Table::new();
     for case in cases() {
         for api in table.apis(&case) {
-            let needed = case.needs.iter().find(|(key, _)| *key == api).map(|(_, version)| *version);
+            let needed = case
+                .needs
+                .iter()
+                .find(|(key, _)| *key == api)
+                .map(|(_, version)| *version);
             let oldest = needed.unwrap_or(supported_versions(api).0);
             let mut lacking = BTreeSet::from([-1]);
-            lacking.extend((needed.is_none() || api == ApiKey::FindCoordinator).then_some(oldest - 1));
+            lacking
+                .extend((needed.is_none() || api == ApiKey::FindCoordinator).then_some(oldest - 1));
             for newest in lacking.into_iter().chain([oldest]) {
                 let what = format!("{}: {api:?} up to {newest}", case.name);
                 println!("{what}");
-                let (result, ..) =
-                    table.run(&case.program, Link { newest: vec![(api, newest)], ..Link::default() });
+                let (result, ..) = table.run(
+                    &case.program,
+                    Link {
+                        newest: vec![(api, newest)],
+                        ..Link::default()
+                    },
+                );
                 if newest == oldest || case.optional.contains(&api) {
                     assert_eq!(result, Ok(()), "{what}");
                     continue;
                 }
                 let error = result.expect_err(&what);
-                let has_version = api == ApiKey::Metadata || error.message.contains(" (needs version ");
+                let has_version =
+                    api == ApiKey::Metadata || error.message.contains(" (needs version ");
                 let is_named = error.message.contains(&format!("serve {api:?} "));
-                assert!(!error.retriable() && is_named && has_version, "{what}: {error:?}");
+                assert!(
+                    !error.retriable() && is_named && has_version,
+                    "{what}: {error:?}"
+                );
             }
         }
     }
@@ -422,27 +648,63 @@ fn each_client_works_with_the_oldest_version_that_it_needs_and_names_one_that_is
 #[test]
 fn without_incremental_alter_configs_a_topic_keeps_the_configs_that_a_call_does_not_name() {
     let mut rig = Rig::with_topic(1, 1);
-    let link = Link { newest: vec![(ApiKey::IncrementalAlterConfigs, -1)], ..Link::default() };
+    let link = Link {
+        newest: vec![(ApiKey::IncrementalAlterConfigs, -1)],
+        ..Link::default()
+    };
     let (admin, _) = rig.behind(link, Admin::new(client_options("admin"), LONG));
     let mut alter = |kind, name: &str, changes: &[(&str, Option<&str>)]| {
-        let changes = changes.iter().map(|(name, value)| (name.to_string(), value.map(str::to_owned)));
+        let changes = changes
+            .iter()
+            .map(|(name, value)| (name.to_string(), value.map(str::to_owned)));
         let resources = vec![(kind, name.to_owned(), changes.collect())];
-        let result = rig.answer(&admin, AdminCall::AlterConfigs { resources, validate_only: false }, SOON);
+        let result = rig.answer(
+            &admin,
+            AdminCall::AlterConfigs {
+                resources,
+                validate_only: false,
+            },
+            SOON,
+        );
         rig.run_for(ms(500));
         result
     };
-    let first =
-        [("retention.ms", Some("1000")), ("retention.bytes", Some("2000")), ("segment.ms", Some("3000"))];
+    let first = [
+        ("retention.ms", Some("1000")),
+        ("retention.bytes", Some("2000")),
+        ("segment.ms", Some("3000")),
+    ];
     alter(2, TOPIC, &first).unwrap();
-    alter(2, TOPIC, &[("retention.bytes", None), ("segment.ms", Some("4000"))]).unwrap();
+    alter(
+        2,
+        TOPIC,
+        &[("retention.bytes", None), ("segment.ms", Some("4000"))],
+    )
+    .unwrap();
     let of_broker = alter(4, "1", &[]).unwrap_err();
-    assert!(of_broker.message.contains("IncrementalAlterConfigs"), "{of_broker:?}");
-    let described = rig.answer(&admin, AdminCall::DescribeConfigs(vec![(2, TOPIC.to_owned())]), SOON);
-    let Ok(AdminReply::Configs(found)) = described else { panic!("{described:?}") };
-    let own = found[0].config_entries.iter().filter(|entry| entry.config_source == 1);
-    let own: BTreeSet<_> =
-        own.map(|entry| (&*entry.config_name, entry.config_value.as_deref().unwrap())).collect();
-    assert_eq!(own, [("retention.ms", "1000"), ("segment.ms", "4000")].into());
+    assert!(
+        of_broker.message.contains("IncrementalAlterConfigs"),
+        "{of_broker:?}"
+    );
+    let described = rig.answer(
+        &admin,
+        AdminCall::DescribeConfigs(vec![(2, TOPIC.to_owned())]),
+        SOON,
+    );
+    let Ok(AdminReply::Configs(found)) = described else {
+        panic!("{described:?}")
+    };
+    let own = found[0]
+        .config_entries
+        .iter()
+        .filter(|entry| entry.config_source == 1);
+    let own: BTreeSet<_> = own
+        .map(|entry| (&*entry.config_name, entry.config_value.as_deref().unwrap()))
+        .collect();
+    assert_eq!(
+        own,
+        [("retention.ms", "1000"), ("segment.ms", "4000")].into()
+    );
 }
 
 #[test]
@@ -460,8 +722,13 @@ fn a_producer_notices_at_once_that_a_permission_is_revoked_or_granted() {
             body.topics[0].partitions.clear();
         }
     }));
-    rig.run_until(2 * AT_ONCE, "the send fails", |_| !producer.look().unanswered().contains(&call));
-    assert_eq!(protocol_error(producer.take_replies().remove(0).2), ErrorCode::TopicAuthorizationFailed);
+    rig.run_until(2 * AT_ONCE, "the send fails", |_| {
+        !producer.look().unanswered().contains(&call)
+    });
+    assert_eq!(
+        protocol_error(producer.take_replies().remove(0).2),
+        ErrorCode::TopicAuthorizationFailed
+    );
     link.borrow_mut().refuses = None;
     link.borrow_mut().change = None;
     rig.answer(&producer, one_record(), 2 * AT_ONCE).unwrap();
@@ -471,15 +738,30 @@ fn a_producer_notices_at_once_that_a_permission_is_revoked_or_granted() {
 fn a_timeout_names_the_error_that_was_retried() {
     let mut rig = Rig::with_topic(1, 1);
     let code = ErrorCode::CoordinatorNotAvailable;
-    let refusing = |api| Link { refuses: Some((api, code)), ..Link::default() };
-    let hasty = ProducerOptions { delivery_timeout: ms(1000), ..producer_options() };
+    let refusing = |api| Link {
+        refuses: Some((api, code)),
+        ..Link::default()
+    };
+    let hasty = ProducerOptions {
+        delivery_timeout: ms(1000),
+        ..producer_options()
+    };
     let (producer, _) = rig.behind(refusing(ApiKey::InitProducerId), Producer::new(hasty, 1));
     let (writer, _) = rig.behind(
         refusing(ApiKey::FindCoordinator),
-        Producer::new(ProducerOptions { delivery_timeout: ms(1000), ..options_for("shop", LONG) }, 1),
+        Producer::new(
+            ProducerOptions {
+                delivery_timeout: ms(1000),
+                ..options_for("shop", LONG)
+            },
+            1,
+        ),
     );
     for (client, call) in [(producer, one_record()), (writer, ProducerCall::Begin)] {
         let error = rig.answer(&client, call, SOON).unwrap_err();
-        assert!(error.retriable() && error.coded().text.contains(&wire_name(code)), "{error:?}");
+        assert!(
+            error.retriable() && error.coded().text.contains(&wire_name(code)),
+            "{error:?}"
+        );
     }
 }

@@ -53,7 +53,12 @@ pub fn send_to(
     timeout: Option<Duration>,
 ) -> ProducerCall {
     let topics = vec![(TopicName::from(topic), records)];
-    ProducerCall::Send { topics, acks, compression: Compression::None, timeout }
+    ProducerCall::Send {
+        topics,
+        acks,
+        compression: Compression::None,
+        timeout,
+    }
 }
 
 /// A cluster of three brokers and its clients.
@@ -69,7 +74,10 @@ impl Rig {
     }
 
     pub fn with(seed: u64, latencies: Latencies) -> Self {
-        Self::ready(World::new(seed, support::START, support::configs(3), latencies), seed)
+        Self::ready(
+            World::new(seed, support::START, support::configs(3), latencies),
+            seed,
+        )
     }
 
     /// Sets these configs on every broker.
@@ -80,11 +88,18 @@ impl Rig {
                 broker.set(name, value).unwrap();
             }
         }
-        Self::ready(World::new(seed, support::START, brokers, Latencies::default()), seed)
+        Self::ready(
+            World::new(seed, support::START, brokers, Latencies::default()),
+            seed,
+        )
     }
 
     fn ready(world: World, seed: u64) -> Self {
-        let mut rig = Rig { seed, bench: Bench { world }, clients: Clients::default() };
+        let mut rig = Rig {
+            seed,
+            bench: Bench { world },
+            clients: Clients::default(),
+        };
         rig.bench.ready();
         rig
     }
@@ -96,18 +111,24 @@ impl Rig {
     }
 
     pub fn create_topic(&mut self, partitions: i32) {
-        self.bench.create_topic_through(BrokerId(1), TOPIC, partitions, 3);
+        self.bench
+            .create_topic_through(BrokerId(1), TOPIC, partitions, 3);
         self.bench.settled(TOPIC, partitions as usize, 3);
     }
 
     pub fn controller(&self) -> BrokerId {
-        self.bench.world.broker(BrokerId(1)).and_then(|broker| broker.quorum().leader()).unwrap()
+        self.bench
+            .world
+            .broker(BrokerId(1))
+            .and_then(|broker| broker.quorum().leader())
+            .unwrap()
     }
 
     /// The coordinator: the broker with the latest event about a group's state.
     pub fn coordinator(&self) -> BrokerId {
         let events = self.bench.world.events().iter().rev();
-        let mut groups = events.filter(|(.., event)| matches!(event, ClusterEvent::GroupState { .. }));
+        let mut groups =
+            events.filter(|(.., event)| matches!(event, ClusterEvent::GroupState { .. }));
         groups.next().unwrap().1
     }
 
@@ -119,8 +140,15 @@ impl Rig {
         self.clients.run_for(&mut self.bench.world, duration);
     }
 
-    pub fn run_until(&mut self, limit: Duration, what: &str, condition: impl FnMut(&World) -> bool) {
-        let held = self.clients.run_until(&mut self.bench.world, limit, condition);
+    pub fn run_until(
+        &mut self,
+        limit: Duration,
+        what: &str,
+        condition: impl FnMut(&World) -> bool,
+    ) {
+        let held = self
+            .clients
+            .run_until(&mut self.bench.world, limit, condition);
         assert!(held, "seed {}: not within {limit:?}: {what}", self.seed);
     }
 
@@ -129,7 +157,8 @@ impl Rig {
     }
 
     pub fn admin(&mut self) -> Handle<Admin> {
-        self.clients.add(Admin::new(client_options("admin"), ms(10_000)))
+        self.clients
+            .add(Admin::new(client_options("admin"), ms(10_000)))
     }
 
     /// Makes a call, and runs until it has ended. Panics after `limit`.
@@ -140,9 +169,15 @@ impl Rig {
         limit: Duration,
     ) -> Result<C::Reply, ClientError> {
         let id = client.call(&mut self.bench.world, call);
-        self.run_until(limit, "an answer", |_| !client.look().unanswered().contains(&id));
+        self.run_until(limit, "an answer", |_| {
+            !client.look().unanswered().contains(&id)
+        });
         let replies = client.take_replies();
-        replies.into_iter().find(|(_, call, _)| *call == id).unwrap().2
+        replies
+            .into_iter()
+            .find(|(_, call, _)| *call == id)
+            .unwrap()
+            .2
     }
 
     /// The values in each partition, once all replicas are in sync.
@@ -151,7 +186,10 @@ impl Rig {
         (0..partitions)
             .map(|partition| {
                 let values = self.bench.fetch_from_leader(TOPIC, partition);
-                values.into_iter().map(|value| String::from_utf8(value).unwrap()).collect()
+                values
+                    .into_iter()
+                    .map(|value| String::from_utf8(value).unwrap())
+                    .collect()
             })
             .collect()
     }
@@ -165,7 +203,10 @@ impl Rig {
                     broker.is_running()
                         && broker.image().topic_named(&name).is_some_and(|(_, topic)| {
                             topic.partitions.len() == partitions
-                                && topic.partitions.values().all(|p| p.leader.is_some() && p.isr.len() == 3)
+                                && topic
+                                    .partitions
+                                    .values()
+                                    .all(|p| p.leader.is_some() && p.isr.len() == 3)
                         })
                 })
             })
@@ -180,16 +221,25 @@ impl Rig {
         limit: Duration,
     ) -> Result<(), ClientError> {
         let id = client.call(&mut self.bench.world, call);
-        self.run_until(limit, "an answer", |_| !client.look().unanswered().contains(&id));
+        self.run_until(limit, "an answer", |_| {
+            !client.look().unanswered().contains(&id)
+        });
         let looked = client.look();
-        let found = looked.replies.iter().find(|(_, call, _)| *call == id).unwrap();
+        let found = looked
+            .replies
+            .iter()
+            .find(|(_, call, _)| *call == id)
+            .unwrap();
         found.2.as_ref().map(|_| ()).map_err(Clone::clone)
     }
 }
 
 pub fn protocol_error<T: std::fmt::Debug>(answer: Result<T, ClientError>) -> ErrorCode {
     match answer.unwrap_err() {
-        ClientError { kind: FailureKind::Protocol(code), .. } => code,
+        ClientError {
+            kind: FailureKind::Protocol(code),
+            ..
+        } => code,
         other => panic!("{other:?}"),
     }
 }

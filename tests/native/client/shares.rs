@@ -26,7 +26,9 @@ impl Worker {
         let options = ShareOptions {
             client: client_options(name),
             group_id: "workers".to_owned(),
-            member_id: Rng::new(rig.seed ^ u64::from(name.as_bytes()[0])).uuid().to_string(),
+            member_id: Rng::new(rig.seed ^ u64::from(name.as_bytes()[0]))
+                .uuid()
+                .to_string(),
             records_max: 3,
             strict_limit: true,
             fetch_wait: ms(500),
@@ -37,7 +39,13 @@ impl Worker {
         let world = &mut rig.bench.world;
         consumer.call(world, ShareCall::Subscribe(vec![TopicName::from(TOPIC)]));
         consumer.call(world, ShareCall::Start);
-        Worker { consumer, poll: None, in_hand: Vec::new(), accepted: Vec::new(), counts: BTreeMap::new() }
+        Worker {
+            consumer,
+            poll: None,
+            in_hand: Vec::new(),
+            accepted: Vec::new(),
+            counts: BTreeMap::new(),
+        }
     }
 
     /// Rejects each record whose number ends with 3, releases each whose number ends with 7 at its first delivery, and accepts
@@ -45,11 +53,14 @@ impl Worker {
     fn turn(&mut self, rig: &mut Rig) {
         let world = &mut rig.bench.world;
         for (delivery, outcome) in self.in_hand.drain(..) {
-            self.consumer.call(world, ShareCall::Finish { delivery, outcome });
+            self.consumer
+                .call(world, ShareCall::Finish { delivery, outcome });
         }
         for (_, call, result) in self.consumer.take_replies() {
             self.poll = self.poll.filter(|poll| *poll != call);
-            let Ok(ShareReply::Batches(batches)) = result else { continue };
+            let Ok(ShareReply::Batches(batches)) = result else {
+                continue;
+            };
             for batch in batches {
                 for (at, record) in batch.batch.records.iter().enumerate() {
                     let value = String::from_utf8(record.value.clone().unwrap().to_vec()).unwrap();
@@ -63,19 +74,26 @@ impl Worker {
                     if outcome == Outcome::Accept {
                         self.accepted.push(value);
                     }
-                    self.in_hand.push((batch.first_delivery + at as u64, outcome));
+                    self.in_hand
+                        .push((batch.first_delivery + at as u64, outcome));
                 }
             }
         }
         if self.poll.is_none() {
-            let call = ShareCall::Poll { records_max: 1, wait: ms(1000) };
+            let call = ShareCall::Poll {
+                records_max: 1,
+                wait: ms(1000),
+            };
             self.poll = Some(self.consumer.call(world, call));
         }
     }
 
     fn is_in_group(&self) -> bool {
         let client = self.consumer.look();
-        client.events.iter().any(|(_, event)| matches!(event, ConsumerEvent::Assigned { .. }))
+        client
+            .events
+            .iter()
+            .any(|(_, event)| matches!(event, ConsumerEvent::Assigned { .. }))
     }
 }
 
@@ -97,10 +115,12 @@ const DEAD: &str = "dlq.orders";
 
 #[test]
 fn each_record_is_accepted_by_one_member_or_becomes_a_dead_letter_and_has_a_second_reader_only_after_a_crash()
-{
+ {
     for seed in 0..6 {
-        let mut rig =
-            Rig::with_configs(seed, &[("errors.deadletterqueue.auto.create.topics.enable", "true")]);
+        let mut rig = Rig::with_configs(
+            seed,
+            &[("errors.deadletterqueue.auto.create.topics.enable", "true")],
+        );
         rig.create_topic(2);
         let producer = rig.producer(producer_options());
         let mut load = Load::new(producer);
@@ -112,8 +132,18 @@ fn each_record_is_accepted_by_one_member_or_becomes_a_dead_letter_and_has_a_seco
         let configs = configs.map(|(name, value)| (name.to_owned(), Some(value.to_owned())));
         let admin = rig.admin();
         let resources = vec![(32, "workers".to_owned(), configs.into())];
-        rig.answer(&admin, AdminCall::AlterConfigs { resources, validate_only: false }, ms(5000)).unwrap();
-        let mut workers: Vec<Worker> = ["a", "b", "c"].map(|name| Worker::start(&mut rig, name)).into();
+        rig.answer(
+            &admin,
+            AdminCall::AlterConfigs {
+                resources,
+                validate_only: false,
+            },
+            ms(5000),
+        )
+        .unwrap();
+        let mut workers: Vec<Worker> = ["a", "b", "c"]
+            .map(|name| Worker::start(&mut rig, name))
+            .into();
         work(&mut rig, &mut load, false, &mut workers, 600);
         assert!(workers.iter().all(Worker::is_in_group), "seed {seed}");
         work(&mut rig, &mut load, true, &mut workers, 400);
@@ -126,22 +156,33 @@ fn each_record_is_accepted_by_one_member_or_becomes_a_dead_letter_and_has_a_seco
         }
         work(&mut rig, &mut load, true, &mut workers, 400);
         // One of the members leaves; the others get what it had not finished.
-        let call = workers[0].consumer.call(&mut rig.bench.world, ShareCall::Close);
+        let call = workers[0]
+            .consumer
+            .call(&mut rig.bench.world, ShareCall::Close);
         let mut left = vec![workers.remove(0)];
         work(&mut rig, &mut load, true, &mut workers, 400);
         for (delivery, outcome) in std::mem::take(&mut left[0].in_hand) {
-            left[0].consumer.call(&mut rig.bench.world, ShareCall::Finish { delivery, outcome });
+            left[0].consumer.call(
+                &mut rig.bench.world,
+                ShareCall::Finish { delivery, outcome },
+            );
         }
         load.finish(&mut rig);
         work(&mut rig, &mut load, false, &mut workers, 3000);
-        assert!(!left[0].consumer.look().unanswered().contains(&call), "seed {seed}: close");
+        assert!(
+            !left[0].consumer.look().unanswered().contains(&call),
+            "seed {seed}: close"
+        );
         workers.append(&mut left);
 
         let accepted: Vec<&String> = workers.iter().flat_map(|worker| &worker.accepted).collect();
         let unique: BTreeSet<&String> = accepted.iter().copied().collect();
         let leader = rig.bench.leader(DEAD, 0);
-        let dead =
-            rig.bench.fetch(leader, DEAD, 0).into_iter().map(|value| String::from_utf8(value).unwrap());
+        let dead = rig
+            .bench
+            .fetch(leader, DEAD, 0)
+            .into_iter()
+            .map(|value| String::from_utf8(value).unwrap());
         let dead: Vec<String> = dead.collect();
         for value in &load.acked {
             if value.ends_with('3') {
@@ -152,16 +193,28 @@ fn each_record_is_accepted_by_one_member_or_becomes_a_dead_letter_and_has_a_seco
                 );
                 continue;
             }
-            assert!(unique.contains(value), "seed {seed}: {value} was never accepted");
+            assert!(
+                unique.contains(value),
+                "seed {seed}: {value} was never accepted"
+            );
             let counts = workers.iter().filter_map(|worker| worker.counts.get(value));
             let count = counts.max().copied().unwrap_or_default();
-            assert!(!value.ends_with('7') || count > 1, "seed {seed}: {value} was not delivered again");
+            assert!(
+                !value.ends_with('7') || count > 1,
+                "seed {seed}: {value} was not delivered again"
+            );
         }
-        assert!(dead.iter().all(|value| value.ends_with('3')), "seed {seed}: {dead:?}");
+        assert!(
+            dead.iter().all(|value| value.ends_with('3')),
+            "seed {seed}: {dead:?}"
+        );
         if !crashes {
             assert_eq!(accepted.len(), unique.len(), "seed {seed}: accepted twice");
         }
-        assert!(workers.iter().all(|worker| !worker.accepted.is_empty()), "seed {seed}");
+        assert!(
+            workers.iter().all(|worker| !worker.accepted.is_empty()),
+            "seed {seed}"
+        );
     }
 }
 
@@ -183,7 +236,10 @@ fn a_shared_record_and_an_idle_second_take_no_more_work_with_many_partitions() {
         wait(&mut rig, 500);
         // The least of several tries, since now and then the metadata is asked for, and the checkpoint is written.
         let tries = (1..=4).map(|sent| {
-            let last = ProducerRecord { partition: Some(partitions - 1), ..record("k", "v") };
+            let last = ProducerRecord {
+                partition: Some(partitions - 1),
+                ..record("k", "v")
+            };
             load.producer.call(&mut rig.bench.world, send(vec![last]));
             let (one, accepted) = wait(&mut rig, 30);
             assert_eq!(accepted, sent);
@@ -193,7 +249,9 @@ fn a_shared_record_and_an_idle_second_take_no_more_work_with_many_partitions() {
         [one, idle].map(|work| work.into_iter().min().unwrap())
     });
     assert!(
-        many.iter().zip(few).all(|(many, few)| *many < few + few / 4),
+        many.iter()
+            .zip(few)
+            .all(|(many, few)| *many < few + few / 4),
         "one record, an idle second: {few:?} searches with few partitions, {many:?} with many"
     );
 }

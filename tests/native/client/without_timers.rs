@@ -49,11 +49,24 @@ struct Cluster {
 
 /// Runs a test on one and on three brokers. Random latencies vary the order in which the brokers learn of a change.
 fn on_each_cluster(test: impl Fn(&mut Cluster)) {
-    let instant = Latencies { network_max: Duration::ZERO, storage_max: Duration::ZERO };
+    let instant = Latencies {
+        network_max: Duration::ZERO,
+        storage_max: Duration::ZERO,
+    };
     for brokers in [1, 3] {
-        test(&mut Cluster::new(0, brokers, instant.clone(), Duration::ZERO));
+        test(&mut Cluster::new(
+            0,
+            brokers,
+            instant.clone(),
+            Duration::ZERO,
+        ));
         for seed in 1..=4 {
-            test(&mut Cluster::new(seed, brokers, Latencies::default(), SLOW_STEP));
+            test(&mut Cluster::new(
+                seed,
+                brokers,
+                Latencies::default(),
+                SLOW_STEP,
+            ));
         }
     }
 }
@@ -63,14 +76,29 @@ impl Cluster {
         let mut configs = support::configs(brokers);
         for config in &mut configs {
             config.set("group.initial.rebalance.delay.ms", "0").unwrap();
-            config.set("transaction.state.log.replication.factor", &brokers.to_string()).unwrap();
+            config
+                .set(
+                    "transaction.state.log.replication.factor",
+                    &brokers.to_string(),
+                )
+                .unwrap();
             config.set("transaction.state.log.min.isr", "1").unwrap();
         }
 
-        let mut bench = Bench { world: World::new(seed, support::START, configs, latencies) };
+        let mut bench = Bench {
+            world: World::new(seed, support::START, configs, latencies),
+        };
         bench.ready();
         bench.world.run_for(ms(1000));
-        Self { rig: Rig { seed, bench, clients: Default::default() }, brokers, step_limit }
+        Self {
+            rig: Rig {
+                seed,
+                bench,
+                clients: Default::default(),
+            },
+            brokers,
+            step_limit,
+        }
     }
 
     fn options(&self, name: &str) -> ClientOptions {
@@ -88,29 +116,56 @@ impl Cluster {
     }
 
     fn producer(&mut self, options: ProducerOptions) -> Handle<Untimed<Producer>> {
-        self.add(Producer::new(ProducerOptions { client: self.options("writer"), ..options }, 1))
+        self.add(Producer::new(
+            ProducerOptions {
+                client: self.options("writer"),
+                ..options
+            },
+            1,
+        ))
     }
 
     /// Starts a member that subscribes to `TOPIC`.
-    fn member(&mut self, protocol: GroupProtocol, from_beginning: bool) -> Handle<Untimed<Consumer>> {
+    fn member(
+        &mut self,
+        protocol: GroupProtocol,
+        from_beginning: bool,
+    ) -> Handle<Untimed<Consumer>> {
         let options = consumer_options("reader", Assignor::Range);
-        let mut consumer =
-            Consumer::new(ConsumerOptions { client: self.options("reader"), protocol, ..options });
+        let mut consumer = Consumer::new(ConsumerOptions {
+            client: self.options("reader"),
+            protocol,
+            ..options
+        });
         consumer.set_prompt_commits(true);
 
         let consumer = self.add(consumer);
-        self.call(&consumer, ConsumerCall::Subscribe { topics: vec![TOPIC.into()], from_beginning });
+        self.call(
+            &consumer,
+            ConsumerCall::Subscribe {
+                topics: vec![TOPIC.into()],
+                from_beginning,
+            },
+        );
         self.call(&consumer, ConsumerCall::Start);
         consumer
     }
 
     #[track_caller]
     fn until(&mut self, condition: impl FnMut(&World) -> bool) {
-        let Rig { seed, bench, clients } = &mut self.rig;
+        let Rig {
+            seed,
+            bench,
+            clients,
+        } = &mut self.rig;
         let began = bench.world.now();
         let has_ended = clients.run_until(&mut bench.world, SLOW_STEP, condition)
             && bench.world.now().since(began) <= self.step_limit;
-        assert!(has_ended, "seed {seed}, {} brokers: the step waits for a timer", self.brokers);
+        assert!(
+            has_ended,
+            "seed {seed}, {} brokers: the step waits for a timer",
+            self.brokers
+        );
     }
 
     /// Makes a call that must succeed without a timer.
@@ -119,14 +174,24 @@ impl Cluster {
         let id = client.call(&mut self.rig.bench.world, call);
         self.until(|_| !client.look().unanswered().contains(&id));
 
-        let (.., result) = client.take_replies().into_iter().find(|(_, call, _)| *call == id).unwrap();
+        let (.., result) = client
+            .take_replies()
+            .into_iter()
+            .find(|(_, call, _)| *call == id)
+            .unwrap();
         result.unwrap()
     }
 
     /// Waits for an event that was not taken yet, and takes all.
     #[track_caller]
     fn event<C: Client>(&mut self, client: &Handle<C>, is_wanted: impl Fn(&C::Event) -> bool) {
-        self.until(|_| client.look().events.iter().any(|(_, event)| is_wanted(event)));
+        self.until(|_| {
+            client
+                .look()
+                .events
+                .iter()
+                .any(|(_, event)| is_wanted(event))
+        });
         client.take_events();
     }
 }
@@ -139,7 +204,10 @@ fn create(topic: &str, partitions: i32) -> AdminCall {
         replicas: Vec::new(),
         configs: Vec::new(),
     };
-    AdminCall::CreateTopics { topics: vec![topic], validate_only: false }
+    AdminCall::CreateTopics {
+        topics: vec![topic],
+        validate_only: false,
+    }
 }
 
 fn list_offsets(topic: &str) -> AdminCall {
@@ -160,7 +228,13 @@ fn is_assigned(count: usize) -> impl Fn(&ConsumerEvent) -> bool {
 }
 
 fn protocols() -> [GroupProtocol; 2] {
-    [GroupProtocol::Classic, GroupProtocol::Consumer { member_id: "member".to_owned(), assignor: None }]
+    [
+        GroupProtocol::Classic,
+        GroupProtocol::Consumer {
+            member_id: "member".to_owned(),
+            assignor: None,
+        },
+    ]
 }
 
 #[test]
@@ -202,8 +276,20 @@ fn a_send_to_a_partition_that_was_just_added() {
         cluster.call(&producer, send_one(TOPIC));
 
         let topics = vec![(TOPIC.to_owned(), 2, Vec::new())];
-        cluster.call(&admin, AdminCall::CreatePartitions { topics, validate_only: false });
-        cluster.call(&producer, send(vec![ProducerRecord { partition: Some(1), ..record("a", "apples") }]));
+        cluster.call(
+            &admin,
+            AdminCall::CreatePartitions {
+                topics,
+                validate_only: false,
+            },
+        );
+        cluster.call(
+            &producer,
+            send(vec![ProducerRecord {
+                partition: Some(1),
+                ..record("a", "apples")
+            }]),
+        );
     });
 }
 
@@ -218,7 +304,13 @@ fn calls_of_an_admin() {
             cluster.call(&admin, AdminCall::DescribeCluster);
         }
 
-        cluster.call(&admin, AdminCall::FetchOffsets { group: "readers".to_owned(), topics: None });
+        cluster.call(
+            &admin,
+            AdminCall::FetchOffsets {
+                group: "readers".to_owned(),
+                topics: None,
+            },
+        );
         cluster.call(&admin, AdminCall::Close);
     });
 }
@@ -233,10 +325,23 @@ fn the_first_member_of_a_new_topic_joins_reads_commits_and_leaves() {
             let producer = cluster.producer(producer_options());
             for next in 1..=10 {
                 cluster.call(&producer, send_one(TOPIC));
-                let polled = cluster.call(&consumer, ConsumerCall::Poll { batches_max: 1, wait: ms(1000) });
+                let polled = cluster.call(
+                    &consumer,
+                    ConsumerCall::Poll {
+                        batches_max: 1,
+                        wait: ms(1000),
+                    },
+                );
                 assert!(matches!(polled, ConsumerReply::Batches(batches) if batches.len() == 1));
 
-                cluster.call(&consumer, ConsumerCall::Processed { topic: TOPIC.into(), partition: 0, next });
+                cluster.call(
+                    &consumer,
+                    ConsumerCall::Processed {
+                        topic: TOPIC.into(),
+                        partition: 0,
+                        next,
+                    },
+                );
                 let committed = ConsumerEvent::Committed(vec![(TOPIC.into(), 0, next)]);
                 cluster.event(&consumer, |event| *event == committed);
             }
@@ -260,7 +365,13 @@ fn a_second_member_joins_when_the_first_hears_of_the_rebalance() {
         let second = cluster.member(GroupProtocol::Classic, false);
         cluster.until(|world| {
             world.events()[seen..].iter().any(|(.., event)| {
-                matches!(event, ClusterEvent::GroupState { state: "PreparingRebalance", .. })
+                matches!(
+                    event,
+                    ClusterEvent::GroupState {
+                        state: "PreparingRebalance",
+                        ..
+                    }
+                )
             })
         });
         cluster.call(&first, ConsumerCall::Heartbeat);
@@ -306,7 +417,11 @@ fn the_first_transaction_and_that_of_the_next_producer_with_its_id() {
                 let offsets = vec![(TopicName::from(TOPIC), 0, 1)];
                 cluster.call(
                     &producer,
-                    ProducerCall::SendOffsets { group: "readers".to_owned(), member: None, offsets },
+                    ProducerCall::SendOffsets {
+                        group: "readers".to_owned(),
+                        member: None,
+                        offsets,
+                    },
                 );
                 cluster.call(&producer, ProducerCall::End { commit });
             }
@@ -318,9 +433,18 @@ fn the_first_transaction_and_that_of_the_next_producer_with_its_id() {
 fn the_first_share_consumer_joins_reads_acknowledges_and_leaves() {
     on_each_cluster(|cluster| {
         let admin = cluster.admin();
-        let earliest = ("share.auto.offset.reset".to_owned(), Some("earliest".to_owned()));
+        let earliest = (
+            "share.auto.offset.reset".to_owned(),
+            Some("earliest".to_owned()),
+        );
         let resources = vec![(32, "workers".to_owned(), vec![earliest])];
-        cluster.call(&admin, AdminCall::AlterConfigs { resources, validate_only: false });
+        cluster.call(
+            &admin,
+            AdminCall::AlterConfigs {
+                resources,
+                validate_only: false,
+            },
+        );
         let producer = cluster.producer(producer_options());
         cluster.call(&producer, send_one(TOPIC));
 
@@ -337,10 +461,24 @@ fn the_first_share_consumer_joins_reads_acknowledges_and_leaves() {
         cluster.call(&worker, ShareCall::Subscribe(vec![TOPIC.into()]));
         cluster.call(&worker, ShareCall::Start);
 
-        let polled = cluster.call(&worker, ShareCall::Poll { records_max: 1, wait: ms(1000) });
-        let ShareReply::Batches(batches) = polled else { panic!("{polled:?}") };
+        let polled = cluster.call(
+            &worker,
+            ShareCall::Poll {
+                records_max: 1,
+                wait: ms(1000),
+            },
+        );
+        let ShareReply::Batches(batches) = polled else {
+            panic!("{polled:?}")
+        };
         let delivery = batches[0].first_delivery;
-        cluster.call(&worker, ShareCall::Acknowledge { delivery, outcome: Outcome::Accept });
+        cluster.call(
+            &worker,
+            ShareCall::Acknowledge {
+                delivery,
+                outcome: Outcome::Accept,
+            },
+        );
         cluster.call(&worker, ShareCall::Close);
     });
 }
@@ -353,8 +491,11 @@ fn a_copy_in_a_transaction() {
         cluster.call(&producer, send_one(TOPIC));
         cluster.call(&admin, create("copy", 1));
 
-        let copier =
-            cluster.add(Copier::new(cluster.options("copier"), ms(10_000), Some("copier".to_owned())));
+        let copier = cluster.add(Copier::new(
+            cluster.options("copier"),
+            ms(10_000),
+            Some("copier".to_owned()),
+        ));
         let read = CopierCall::Read {
             topic: TOPIC.into(),
             partition: 0,
@@ -362,11 +503,27 @@ fn a_copy_in_a_transaction() {
             bytes_max: None,
             patience: None,
         };
-        let CopierReply::Read(read) = cluster.call(&copier, read) else { panic!() };
-        cluster.call(&copier, CopierCall::Append { topic: "copy".into(), partition: 0, batches: read.bytes });
+        let CopierReply::Read(read) = cluster.call(&copier, read) else {
+            panic!()
+        };
+        cluster.call(
+            &copier,
+            CopierCall::Append {
+                topic: "copy".into(),
+                partition: 0,
+                batches: read.bytes,
+            },
+        );
 
         // The copier waits for the record that completes its transaction, which the coordinator writes within 10 ms.
         cluster.step_limit = cluster.step_limit.max(ms(10));
-        cluster.call(&copier, CopierCall::End { topic: "copy".into(), partition: 0, commit: true });
+        cluster.call(
+            &copier,
+            CopierCall::End {
+                topic: "copy".into(),
+                partition: 0,
+                commit: true,
+            },
+        );
     });
 }

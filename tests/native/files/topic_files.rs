@@ -37,14 +37,16 @@ fn plan() -> impl Strategy<Value = Plan> {
         (0i16..5).prop_map(|bits| Compression::from_bits(bits).unwrap()),
         gap,
     )
-        .prop_map(|(records, value_bytes, epoch_step, timestamp, compression, gap)| Plan {
-            records,
-            value_bytes,
-            epoch_step,
-            timestamp,
-            compression,
-            gap,
-        })
+        .prop_map(
+            |(records, value_bytes, epoch_step, timestamp, compression, gap)| Plan {
+                records,
+                value_bytes,
+                epoch_step,
+                timestamp,
+                compression,
+                gap,
+            },
+        )
 }
 
 /// A log with these batches, from offset `start` on.
@@ -52,10 +54,15 @@ fn log(start: i64, plans: &[Plan]) -> Vec<Bytes> {
     let (mut next, mut epoch) = (start, 0);
     let each = plans.iter().map(|plan| {
         let compression = plan.compression;
-        let mut builder = BatchBuilder::new(BatchOptions { compression, ..BatchOptions::default() });
+        let mut builder = BatchBuilder::new(BatchOptions {
+            compression,
+            ..BatchOptions::default()
+        });
         for index in 0..plan.records {
             // Varied bytes, since gzip would reduce equal ones to nothing.
-            let value: Vec<u8> = (0..plan.value_bytes).map(|at| (at * at + index) as u8).collect();
+            let value: Vec<u8> = (0..plan.value_bytes)
+                .map(|at| (at * at + index) as u8)
+                .collect();
             let name = ("header".to_owned(), Some(Bytes::from_static(b"h")));
             builder.push(plan.timestamp, Some(b"key"), Some(&value), &[name]);
         }
@@ -71,7 +78,13 @@ fn log(start: i64, plans: &[Plan]) -> Vec<Bytes> {
 }
 
 /// The files of a partition, written from fetch responses of `fetch_bytes`, which may end within a batch.
-fn written(partition: i32, start: i64, log: &[Bytes], segment_bytes: u64, fetch_bytes: usize) -> Files {
+fn written(
+    partition: i32,
+    start: i64,
+    log: &[Bytes],
+    segment_bytes: u64,
+    fetch_bytes: usize,
+) -> Files {
     let mut writer = PartitionWriter::new(
         TopicName::from("orders"),
         PartitionIndex(partition),
@@ -88,9 +101,14 @@ fn written(partition: i32, start: i64, log: &[Bytes], segment_bytes: u64, fetch_
     loop {
         let from = writer.next_offset();
         let header = |batch: &Bytes| BatchHeader::parse(batch).unwrap();
-        let mut rest: Vec<u8> =
-            log.iter().filter(|batch| header(batch).next_offset() > from).flat_map(|b| b.to_vec()).collect();
-        let Some(first) = log.iter().find(|batch| header(batch).next_offset() > from) else { break };
+        let mut rest: Vec<u8> = log
+            .iter()
+            .filter(|batch| header(batch).next_offset() > from)
+            .flat_map(|b| b.to_vec())
+            .collect();
+        let Some(first) = log.iter().find(|batch| header(batch).next_offset() > from) else {
+            break;
+        };
         rest.truncate(fetch_bytes.max(first.len()));
         take(writer.write(&Bytes::from(rest), Offset(i64::MAX)).unwrap());
     }
@@ -107,7 +125,11 @@ fn read(files: &Files) -> Result<TopicFacts, FileError> {
 }
 
 fn total(files: &Files, facts: &TopicFacts, partition: usize) -> Vec<u8> {
-    facts.partitions[partition].logs.iter().flat_map(|path| files[path].to_vec()).collect()
+    facts.partitions[partition]
+        .logs
+        .iter()
+        .flat_map(|path| files[path].to_vec())
+        .collect()
 }
 
 fn even(count: usize) -> Vec<Plan> {
@@ -116,7 +138,11 @@ fn even(count: usize) -> Vec<Plan> {
         value_bytes: 700,
         epoch_step: i32::from(index % 7 == 6),
         timestamp: 1000 + index as i64,
-        compression: if index.is_multiple_of(3) { Compression::Gzip } else { Compression::None },
+        compression: if index.is_multiple_of(3) {
+            Compression::Gzip
+        } else {
+            Compression::None
+        },
         gap: 0,
     };
     (0..count).map(plan).collect()
@@ -281,7 +307,11 @@ const EPOCHS: &str = "orders-0/leader-epoch-checkpoint";
 fn refused(files: &Files, file: &str, at: u64) -> Fault {
     let error = read(files).unwrap_err();
     assert_eq!((error.file.as_str(), error.at), (file, at), "{error}");
-    assert!(error.to_string().starts_with(&format!("{file}, byte {at}: ")));
+    assert!(
+        error
+            .to_string()
+            .starts_with(&format!("{file}, byte {at}: "))
+    );
     error.fault
 }
 
@@ -298,8 +328,14 @@ fn zeros_at_the_end_of_a_preallocated_segment_are_accepted() {
         assert_eq!(read(&files).unwrap(), whole);
     }
     // A few zeros may be the rest of another batch. These and other bytes are refused at their beginning.
-    files.insert(LOG.to_owned(), Bytes::from([&files[LOG][..size], &[0; 7]].concat()));
-    assert!(matches!(refused(&files, LOG, size as u64), Fault::BatchCut { .. }));
+    files.insert(
+        LOG.to_owned(),
+        Bytes::from([&files[LOG][..size], &[0; 7]].concat()),
+    );
+    assert!(matches!(
+        refused(&files, LOG, size as u64),
+        Fault::BatchCut { .. }
+    ));
     let wrong = Bytes::from([&files[LOG][..size], &[0; 100], &[7]].concat());
     files.insert(LOG.to_owned(), wrong);
     refused(&files, LOG, size as u64);
@@ -309,7 +345,10 @@ fn zeros_at_the_end_of_a_preallocated_segment_are_accepted() {
 fn one_invalid_file_makes_the_import_refuse_all() {
     let log = log(0, &even(20));
     let files = written(0, 0, &log, u64::MAX, usize::MAX);
-    assert_eq!(files.keys().collect::<Vec<_>>(), [INDEX, LOG, TIMES, EPOCHS]);
+    assert_eq!(
+        files.keys().collect::<Vec<_>>(),
+        [INDEX, LOG, TIMES, EPOCHS]
+    );
     assert_eq!(files[EPOCHS], "0\n3\n0 0\n1 12\n2 26\n");
     assert!(files[INDEX].len() >= 24);
     read(&files).unwrap();
@@ -331,41 +370,87 @@ fn one_invalid_file_makes_the_import_refuse_all() {
         refused(&changed(LOG, second + 70, 0xaa), LOG, second),
         Fault::Batch(BatchError::Crc { .. })
     ));
-    assert_eq!(refused(&changed(LOG, second + 16, 1), LOG, second), Fault::Batch(BatchError::Magic(1)));
-    assert!(matches!(refused(&changed(LOG, second + 8, 1), LOG, second), Fault::BatchCut { .. }));
+    assert_eq!(
+        refused(&changed(LOG, second + 16, 1), LOG, second),
+        Fault::Batch(BatchError::Magic(1))
+    );
+    assert!(matches!(
+        refused(&changed(LOG, second + 8, 1), LOG, second),
+        Fault::BatchCut { .. }
+    ));
     // A message from before Kafka 0.11 is shorter than the header of a batch.
     let old = [&log[0][..], &[0; 16], &[1], &[0; 18]].concat();
-    assert_eq!(refused(&with(LOG, old), LOG, second), Fault::Batch(BatchError::Magic(1)));
-    let swapped = [&log[0], &log[2], &log[1]].map(|batch| batch.to_vec()).concat();
+    assert_eq!(
+        refused(&with(LOG, old), LOG, second),
+        Fault::Batch(BatchError::Magic(1))
+    );
+    let swapped = [&log[0], &log[2], &log[1]]
+        .map(|batch| batch.to_vec())
+        .concat();
     assert_eq!(
         refused(&with(LOG, swapped), LOG, second + log[2].len() as u64),
-        Fault::OffsetNotAscending { base: Offset(2), expected: Offset(6) }
+        Fault::OffsetNotAscending {
+            base: Offset(2),
+            expected: Offset(6)
+        }
     );
-    let doubled = [&log[0], &log[1], &log[1]].map(|batch| batch.to_vec()).concat();
-    assert!(matches!(refused(&with(LOG, doubled), LOG, third), Fault::OffsetNotAscending { .. }));
+    let doubled = [&log[0], &log[1], &log[1]]
+        .map(|batch| batch.to_vec())
+        .concat();
+    assert!(matches!(
+        refused(&with(LOG, doubled), LOG, third),
+        Fault::OffsetNotAscending { .. }
+    ));
     let mut later = log[0].to_vec();
     set_leader_epoch(&mut later, LeaderEpoch(9));
     let back = [&later[..], &log[1]].concat();
     let mut alone = with(LOG, back);
-    assert_eq!(refused(&alone, LOG, second), Fault::EpochWentBack(LeaderEpoch(9)));
+    assert_eq!(
+        refused(&alone, LOG, second),
+        Fault::EpochWentBack(LeaderEpoch(9))
+    );
     alone.insert(LOG.to_owned(), later.into());
     alone.retain(|path, _| [LOG, EPOCHS].contains(&path.as_str()));
-    assert!(matches!(refused(&alone, LOG, 0), Fault::EpochDiffers { .. }));
+    assert!(matches!(
+        refused(&alone, LOG, 0),
+        Fault::EpochDiffers { .. }
+    ));
 
     // If a log was truncated between two batches, its indexes reveal it.
     let fault = refused(&with(LOG, log[..10].concat()), INDEX, 16);
     assert_eq!(fault, Fault::EntryDiffersFromLog);
 
     // The indexes.
-    assert_eq!(refused(&with(INDEX, files[INDEX][..13].to_vec()), INDEX, 8), Fault::EntryCut);
-    assert_eq!(refused(&changed(INDEX, 15, 0), INDEX, 8), Fault::EntryDiffersFromLog);
-    assert_eq!(refused(&changed(TIMES, 7, 0), TIMES, 0), Fault::EntryDiffersFromLog);
-    assert_eq!(refused(&changed(TIMES, 11, 0x7f), TIMES, 12), Fault::EntryNotAscending);
+    assert_eq!(
+        refused(&with(INDEX, files[INDEX][..13].to_vec()), INDEX, 8),
+        Fault::EntryCut
+    );
+    assert_eq!(
+        refused(&changed(INDEX, 15, 0), INDEX, 8),
+        Fault::EntryDiffersFromLog
+    );
+    assert_eq!(
+        refused(&changed(TIMES, 7, 0), TIMES, 0),
+        Fault::EntryDiffersFromLog
+    );
+    assert_eq!(
+        refused(&changed(TIMES, 11, 0x7f), TIMES, 12),
+        Fault::EntryNotAscending
+    );
     let mut orphan = files.clone();
-    orphan.insert("orders-0/00000000000000000099.index".to_owned(), Bytes::new());
-    assert_eq!(refused(&orphan, "orders-0/00000000000000000099.index", 0), Fault::IndexWithoutLog);
+    orphan.insert(
+        "orders-0/00000000000000000099.index".to_owned(),
+        Bytes::new(),
+    );
+    assert_eq!(
+        refused(&orphan, "orders-0/00000000000000000099.index", 0),
+        Fault::IndexWithoutLog
+    );
     let mut padded = files.clone();
-    padded.insert(INDEX.to_owned(), [&files[INDEX][..], &[0; 800]].concat().into());
+    padded.insert(
+        INDEX.to_owned(),
+        [&files[INDEX][..], &[0; 800]].concat().into(),
+    );
     read(&padded).unwrap();
     padded.retain(|path, _| path == LOG);
     assert_eq!(read(&padded).unwrap().partitions[0].records, 40);
@@ -377,12 +462,18 @@ fn one_invalid_file_makes_the_import_refuse_all() {
     ));
     assert!(matches!(
         refused(&with(EPOCHS, b"0\n1\n5 0\n".to_vec()), LOG, 0),
-        Fault::EpochDiffers { batch: LeaderEpoch(0), checkpoint: LeaderEpoch(5) }
+        Fault::EpochDiffers {
+            batch: LeaderEpoch(0),
+            checkpoint: LeaderEpoch(5)
+        }
     ));
 
     // Names.
     let renamed = |from: &str, to: &str| -> Files {
-        files.iter().map(|(path, bytes)| (path.replace(from, to), bytes.clone())).collect()
+        files
+            .iter()
+            .map(|(path, bytes)| (path.replace(from, to), bytes.clone()))
+            .collect()
     };
     assert!(matches!(
         refused(
@@ -390,10 +481,17 @@ fn one_invalid_file_makes_the_import_refuse_all() {
             "orders-0/00000000000000000003.log",
             0
         ),
-        Fault::OffsetNotAscending { expected: Offset(3), .. }
+        Fault::OffsetNotAscending {
+            expected: Offset(3),
+            ..
+        }
     ));
     assert_eq!(
-        refused(&renamed("orders-0", "orders-1"), "orders-1/00000000000000000000.index", 0),
+        refused(
+            &renamed("orders-0", "orders-1"),
+            "orders-1/00000000000000000000.index",
+            0
+        ),
         Fault::PartitionMissing(PartitionIndex(0))
     );
     let mut mixed = files.clone();
@@ -407,7 +505,10 @@ fn one_invalid_file_makes_the_import_refuse_all() {
     assert_eq!(refused(&twice, LOG, 0), Fault::Twice);
     let mut foreign = files.clone();
     foreign.insert("orders-0/notes.txt".to_owned(), Bytes::new());
-    assert_eq!(refused(&foreign, "orders-0/notes.txt", 0), Fault::ForeignFile);
+    assert_eq!(
+        refused(&foreign, "orders-0/notes.txt", 0),
+        Fault::ForeignFile
+    );
     foreign.insert("a.json".to_owned(), Bytes::new());
     assert_eq!(refused(&foreign, "a.json", 0), Fault::ForeignPath);
     assert_eq!(read(&Files::new()).unwrap_err().fault, Fault::NoLog);
@@ -420,7 +521,11 @@ fn mixed_segments_of_two_partitions_are_refused() {
     let files = written(0, 0, &log(0, &even(20)), 5000, usize::MAX);
     let other = written(0, 0, &log(0, &even(30)[10..]), 5000, usize::MAX);
     let logs = |files: &Files| -> Vec<String> {
-        files.keys().filter(|path| path.ends_with(".log")).cloned().collect()
+        files
+            .keys()
+            .filter(|path| path.ends_with(".log"))
+            .cloned()
+            .collect()
     };
     assert!(logs(&files).len() > 3);
     let last = logs(&other).pop().unwrap();
@@ -433,9 +538,18 @@ fn mixed_segments_of_two_partitions_are_refused() {
 #[test]
 fn the_other_files_in_a_brokers_partition_folder_are_ignored() {
     let mut files = written(0, 0, &log(0, &even(3)), u64::MAX, usize::MAX);
-    files.insert("orders-0/partition.metadata".to_owned(), Bytes::from_static(b"version: 0\ntopic_id: x\n"));
-    files.insert("orders-0/00000000000000000006.snapshot".to_owned(), Bytes::from_static(b"\0\x01"));
-    files.insert("orders-0/00000000000000000000.txnindex".to_owned(), Bytes::new());
+    files.insert(
+        "orders-0/partition.metadata".to_owned(),
+        Bytes::from_static(b"version: 0\ntopic_id: x\n"),
+    );
+    files.insert(
+        "orders-0/00000000000000000006.snapshot".to_owned(),
+        Bytes::from_static(b"\0\x01"),
+    );
+    files.insert(
+        "orders-0/00000000000000000000.txnindex".to_owned(),
+        Bytes::new(),
+    );
     assert_eq!(read(&files).unwrap().partitions[0].end, Some(Offset(6)));
 }
 
@@ -461,12 +575,18 @@ fn the_first_batch_is_kept_whole_and_batches_beyond_the_end_are_left_out() {
     let mut writer = PartitionWriter::new(topic, PartitionIndex(0), Offset(3), u64::MAX);
     let pieces = writer.write(&all.slice(log[0].len()..), Offset(7)).unwrap();
     assert_eq!(pieces.len(), 1);
-    assert_eq!(pieces[0].path.to_string(), "orders-0/00000000000000000002.log");
+    assert_eq!(
+        pieces[0].path.to_string(),
+        "orders-0/00000000000000000002.log"
+    );
     assert_eq!(pieces[0].bytes, log[1..4].concat());
     assert_eq!(writer.next_offset(), Offset(8));
     // Writing the same batches again adds nothing.
     assert_eq!(writer.write(&all, Offset(8)).unwrap(), []);
     let mut broken = log[4].to_vec();
     broken[80] ^= 1;
-    assert!(matches!(writer.write(&broken.into(), Offset(99)), Err(BatchError::Crc { .. })));
+    assert!(matches!(
+        writer.write(&broken.into(), Offset(99)),
+        Err(BatchError::Crc { .. })
+    ));
 }

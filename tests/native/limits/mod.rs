@@ -37,11 +37,18 @@ fn refused(error: ErrorCode, message: &str) -> Outcome {
 fn cluster(brokers: i32) -> Bench {
     let mut configs = support::configs(brokers);
     for config in &mut configs {
-        config.set("transaction.state.log.replication.factor", "1").unwrap();
+        config
+            .set("transaction.state.log.replication.factor", "1")
+            .unwrap();
         config.set("transaction.state.log.min.isr", "1").unwrap();
     }
-    let latencies = Latencies { network_max: Duration::ZERO, storage_max: Duration::ZERO };
-    let mut bench = Bench { world: World::new(1, support::START, configs, latencies.clone()) };
+    let latencies = Latencies {
+        network_max: Duration::ZERO,
+        storage_max: Duration::ZERO,
+    };
+    let mut bench = Bench {
+        world: World::new(1, support::START, configs, latencies.clone()),
+    };
     bench.world.set_latencies(Duration::ZERO, latencies);
     bench.ready();
     bench
@@ -49,7 +56,9 @@ fn cluster(brokers: i32) -> Bench {
 
 fn topic(topic: impl Into<String>, partitions: i32, configs: &[(&str, &str)]) -> CreatableTopic {
     let config = |(name, value): &(&str, &str)| {
-        CreatableTopicConfig::default().with_name(text(*name)).with_value(Some(text(*value)))
+        CreatableTopicConfig::default()
+            .with_name(text(*name))
+            .with_value(Some(text(*value)))
     };
     CreatableTopic::default()
         .with_name(name(topic))
@@ -60,10 +69,17 @@ fn topic(topic: impl Into<String>, partitions: i32, configs: &[(&str, &str)]) ->
 
 /// The outcome that all topics of the request have.
 fn create(bench: &mut Bench, topics: Vec<CreatableTopic>) -> Outcome {
-    let request = CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(5000);
-    let Response::CreateTopics(response) = bench.ask(ONE, 7, request.into()) else { panic!() };
-    let mut all: Vec<_> =
-        response.topics.iter().map(|one| outcome(one.error_code, &one.error_message)).collect();
+    let request = CreateTopicsRequest::default()
+        .with_topics(topics)
+        .with_timeout_ms(5000);
+    let Response::CreateTopics(response) = bench.ask(ONE, 7, request.into()) else {
+        panic!()
+    };
+    let mut all: Vec<_> = response
+        .topics
+        .iter()
+        .map(|one| outcome(one.error_code, &one.error_message))
+        .collect();
     all.dedup();
     assert_eq!(all.len(), 1, "{:?}", &all[..2]);
     all.remove(0)

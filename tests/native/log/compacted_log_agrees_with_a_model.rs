@@ -8,7 +8,8 @@ use bytes::{Bytes, BytesMut};
 use proptest::prelude::*;
 use tabmq::log::io::{IoError, IoOp, IoResult};
 use tabmq::log::{
-    AppendError, CompactionRules, LogConfig, LogOpening, PartitionLog, ReadOutcome, stored_batches, unsealed,
+    AppendError, CompactionRules, LogConfig, LogOpening, PartitionLog, ReadOutcome, stored_batches,
+    unsealed,
 };
 use tabmq::protocol::batch;
 use tabmq::protocol::marker::TxnMarker;
@@ -119,15 +120,19 @@ impl World {
     fn step(&mut self, op: &Op) {
         self.now = self.now + Duration::from_millis(3);
         match op {
-            Op::Append { keys, value_bytes, producer, gzip } => {
-                self.append(keys, *value_bytes, *producer, *gzip)
-            }
+            Op::Append {
+                keys,
+                value_bytes,
+                producer,
+                gzip,
+            } => self.append(keys, *value_bytes, *producer, *gzip),
             Op::FollowWithGap { key, gap } => self.follow(*key, i64::from(*gap)),
             Op::Execute(n) => (0..*n).for_each(|_| self.execute()),
             Op::Deliver(n) => (0..*n).for_each(|_| self.deliver()),
             Op::Clean { budget } => {
                 self.high_watermark = self.log.durable_end_offset();
-                self.log.begin_cleaning(self.now, self.high_watermark, *budget);
+                self.log
+                    .begin_cleaning(self.now, self.high_watermark, *budget);
                 if self.log.is_cleaning() {
                     self.cleaned_below = self.cleaned_below.max(self.high_watermark);
                 }
@@ -155,19 +160,38 @@ impl World {
     }
 
     fn append(&mut self, keys: &[u8], value_bytes: usize, producer: Option<i64>, gzip: bool) {
-        let compression = if gzip { Compression::Gzip } else { Compression::None };
+        let compression = if gzip {
+            Compression::Gzip
+        } else {
+            Compression::None
+        };
         let marks = producer.map(|id| {
-            (ProducerId(id), ProducerEpoch(0), self.sequences.get(&id).copied().unwrap_or_default())
+            (
+                ProducerId(id),
+                ProducerEpoch(0),
+                self.sequences.get(&id).copied().unwrap_or_default(),
+            )
         });
-        let mut builder =
-            BatchBuilder::new(BatchOptions { producer: marks, compression, ..BatchOptions::default() });
+        let mut builder = BatchBuilder::new(BatchOptions {
+            producer: marks,
+            compression,
+            ..BatchOptions::default()
+        });
         for (at, key) in keys.iter().enumerate() {
             let value = vec![*key; value_bytes];
             let tombstone = (self.model.len() + at).is_multiple_of(3);
             let value = (!tombstone).then_some(value.as_slice());
-            builder.push(self.now.as_timestamp() + at as i64, Some(&[*key]), value, &[]);
+            builder.push(
+                self.now.as_timestamp() + at as i64,
+                Some(&[*key]),
+                value,
+                &[],
+            );
         }
-        match self.log.append_as_leader(&builder.build(), LeaderEpoch(1), self.now) {
+        match self
+            .log
+            .append_as_leader(&builder.build(), LeaderEpoch(1), self.now)
+        {
             Ok(info) => {
                 if let Some((id, _, sequence)) = marks {
                     self.sequences.insert(id.0, sequence + keys.len() as i32);
@@ -189,7 +213,12 @@ impl World {
 
     fn follow(&mut self, key: u8, gap: i64) {
         let mut builder = BatchBuilder::new(BatchOptions::default());
-        builder.push(self.now.as_timestamp(), Some(&[key]), Some(b"followed"), &[]);
+        builder.push(
+            self.now.as_timestamp(),
+            Some(&[key]),
+            Some(b"followed"),
+            &[],
+        );
         let base = self.log.log_end_offset().plus(gap);
         let mut batch = BytesMut::from(builder.build().as_ref());
         batch::set_base_offset(&mut batch, base);
@@ -231,7 +260,9 @@ impl World {
     }
 
     fn deliver(&mut self) {
-        let Some(result) = self.executed.pop_front() else { return };
+        let Some(result) = self.executed.pop_front() else {
+            return;
+        };
         let failed = matches!(result, IoResult::Failed(_));
         self.log.io_done(&result);
         if failed && !self.log.is_truncating() {
@@ -261,8 +292,14 @@ impl World {
         let durable = self.log.durable_end_offset().min(self.model_end());
         self.submitted.clear();
         self.executed.clear();
-        let recovered = self.storage.recovered().logs.remove(&ID).unwrap_or_default();
-        let (log, ops, reports) = PartitionLog::recover(ID, self.config.clone(), recovered, self.now);
+        let recovered = self
+            .storage
+            .recovered()
+            .logs
+            .remove(&ID)
+            .unwrap_or_default();
+        let (log, ops, reports) =
+            PartitionLog::recover(ID, self.config.clone(), recovered, self.now);
         assert_eq!(reports, [], "storage was never torn");
         assert!(log.log_end_offset() >= durable, "what was durable is there");
         self.log = log;
@@ -273,9 +310,12 @@ impl World {
         for chunk in self.storage.chunks(ID) {
             for entry in stored_batches(&chunk, true) {
                 let (header, range) = entry.expect("whole batches");
-                if header.base_offset >= durable && header.next_offset() <= self.log.log_end_offset() {
+                if header.base_offset >= durable
+                    && header.next_offset() <= self.log.log_end_offset()
+                {
                     self.batch_ends.push(header.next_offset());
-                    self.model.extend(decode_records(&chunk.bytes.slice(range)).expect("whole records"));
+                    self.model
+                        .extend(decode_records(&chunk.bytes.slice(range)).expect("whole records"));
                 }
             }
         }
@@ -283,7 +323,13 @@ impl World {
 
     /// Checks that a broker which restarts now finds a complete log.
     fn check_restart(&self) {
-        let recovered = self.storage.clone().recovered().logs.remove(&ID).unwrap_or_default();
+        let recovered = self
+            .storage
+            .clone()
+            .recovered()
+            .logs
+            .remove(&ID)
+            .unwrap_or_default();
         let (log, _, reports) = PartitionLog::recover(ID, self.config.clone(), recovered, self.now);
         assert_eq!(reports, []);
         if self.log.is_truncating() {
@@ -296,11 +342,20 @@ impl World {
             .chunks(ID)
             .iter()
             .flat_map(|chunk| records_of(&unsealed(chunk)))
-            .filter(|record| record.offset < durable.min(log.log_end_offset()) && record.offset >= start)
+            .filter(|record| {
+                record.offset < durable.min(log.log_end_offset()) && record.offset >= start
+            })
             .collect();
-        assert!(found.is_sorted_by(|a, b| a.offset < b.offset), "stored twice, or out of order");
+        assert!(
+            found.is_sorted_by(|a, b| a.offset < b.offset),
+            "stored twice, or out of order"
+        );
         let below = |record: &&Record| record.offset < durable && record.offset >= start;
-        assert_eq!(table(found.iter()), table(self.model.iter().filter(below)), "durable, but not stored");
+        assert_eq!(
+            table(found.iter()),
+            table(self.model.iter().filter(below)),
+            "durable, but not stored"
+        );
     }
 
     /// Reads the whole log as a consumer does.
@@ -312,12 +367,19 @@ impl World {
             let bytes = match self.log.read(from, end, 700, true) {
                 ReadOutcome::Batches(bytes) => bytes,
                 ReadOutcome::NeedsIo(op) => {
-                    let IoResult::Read(chunks) = self.storage.execute(op) else { panic!("a read failed") };
-                    self.log.supply(&chunks, from, end, 700, true).expect("undamaged")
+                    let IoResult::Read(chunks) = self.storage.execute(op) else {
+                        panic!("a read failed")
+                    };
+                    self.log
+                        .supply(&chunks, from, end, 700, true)
+                        .expect("undamaged")
                 }
                 ReadOutcome::OutOfRange => panic!("within the log"),
             };
-            assert!(!bytes.is_empty(), "nothing to read at {from}, and the log ends at {end}");
+            assert!(
+                !bytes.is_empty(),
+                "nothing to read at {from}, and the log ends at {end}"
+            );
             for entry in batch::batches(&bytes) {
                 let (header, range) = entry.expect("whole batches");
                 assert!(header.next_offset() > from);
@@ -333,24 +395,49 @@ impl World {
     fn check_content(&mut self) {
         let found = self.read_all();
         let start = self.log.log_start_offset();
-        let model: Vec<&Record> = self.model.iter().filter(|record| record.offset >= start).collect();
+        let model: Vec<&Record> = self
+            .model
+            .iter()
+            .filter(|record| record.offset >= start)
+            .collect();
         assert!(found.is_sorted_by(|a, b| a.offset < b.offset));
-        assert!(found.iter().all(|record| model.contains(&record)), "something that was never appended");
+        assert!(
+            found.iter().all(|record| model.contains(&record)),
+            "something that was never appended"
+        );
         assert_eq!(table(found.iter()), table(model.iter().copied()));
         let above = |record: &&&Record| record.offset >= self.cleaned_below;
-        let untouched = found.iter().filter(|record| record.offset >= self.cleaned_below).count();
-        assert_eq!(untouched, model.iter().filter(above).count(), "no cleaning has been here");
+        let untouched = found
+            .iter()
+            .filter(|record| record.offset >= self.cleaned_below)
+            .count();
+        assert_eq!(
+            untouched,
+            model.iter().filter(above).count(),
+            "no cleaning has been here"
+        );
     }
 
     fn check_size(&self) {
-        let size: usize = self.storage.chunks(ID).iter().map(|chunk| unsealed(chunk).len()).sum();
-        assert_eq!(self.log.size_bytes(), size as u64, "the log counts what is stored");
+        let size: usize = self
+            .storage
+            .chunks(ID)
+            .iter()
+            .map(|chunk| unsealed(chunk).len())
+            .sum();
+        assert_eq!(
+            self.log.size_bytes(),
+            size as u64,
+            "the log counts what is stored"
+        );
     }
 }
 
 fn records_of(bytes: &Bytes) -> Vec<Record> {
     let whole = batch::batches(bytes).map(|entry| entry.expect("whole batches"));
-    whole.flat_map(|(_, range)| decode_records(&bytes.slice(range)).expect("whole records")).collect()
+    whole
+        .flat_map(|(_, range)| decode_records(&bytes.slice(range)).expect("whole records"))
+        .collect()
 }
 
 /// The latest record of each key that has a value.
@@ -382,7 +469,12 @@ fn run(tail_bytes: usize, ops: &[Op]) -> usize {
     world.check_size();
     // After new records the whole log so far can be cleaned.
     for _ in 0..3 {
-        world.step(&Op::Append { keys: vec![0], value_bytes: 900, producer: None, gzip: false });
+        world.step(&Op::Append {
+            keys: vec![0],
+            value_bytes: 900,
+            producer: None,
+            gzip: false,
+        });
         world.settle();
     }
     // After a few cleanings only the newest records are dirty.
@@ -411,10 +503,18 @@ fn a_cleaning_with_a_small_buffer_continues_where_the_last_one_ended() {
     let mut ops = Vec::new();
     for round in 0..40 {
         let keys = (0..4).map(|key| key + 4 * (round % 2)).collect();
-        ops.push(Op::Append { keys, value_bytes: 100, producer: None, gzip: false });
+        ops.push(Op::Append {
+            keys,
+            value_bytes: 100,
+            producer: None,
+            gzip: false,
+        });
         ops.extend([Op::Execute(5), Op::Deliver(5)]);
     }
-    assert!(run(0, &ops) > 3, "one cleaning was enough: the buffer is not small");
+    assert!(
+        run(0, &ops) > 3,
+        "one cleaning was enough: the buffer is not small"
+    );
 }
 
 /// A case found by the random test: the truncation waits for a step of the cleaning, and so many records are appended
@@ -427,10 +527,30 @@ fn a_truncation_that_waits_for_a_cleaning_keeps_its_results() {
         producer: None,
         gzip: false,
     };
-    let mut ops = vec![append(&[0; 3], 60), append(&[0, 4], 32), append(&[0; 2], 167), append(&[0; 4], 246)];
-    ops.extend([Op::Execute(4), Op::Deliver(4), append(&[3], 72), Op::Clean { budget: 1 << 20 }]);
-    ops.extend([Op::Execute(2), Op::Deliver(2), Op::Execute(1), Op::Deliver(1), Op::Truncate(0)]);
-    ops.extend([append(&[0; 4], 246), append(&[0; 4], 127), append(&[2, 0], 264)]);
+    let mut ops = vec![
+        append(&[0; 3], 60),
+        append(&[0, 4], 32),
+        append(&[0; 2], 167),
+        append(&[0; 4], 246),
+    ];
+    ops.extend([
+        Op::Execute(4),
+        Op::Deliver(4),
+        append(&[3], 72),
+        Op::Clean { budget: 1 << 20 },
+    ]);
+    ops.extend([
+        Op::Execute(2),
+        Op::Deliver(2),
+        Op::Execute(1),
+        Op::Deliver(1),
+        Op::Truncate(0),
+    ]);
+    ops.extend([
+        append(&[0; 4], 246),
+        append(&[0; 4], 127),
+        append(&[2, 0], 264),
+    ]);
     run(0, &ops);
 }
 
@@ -443,28 +563,44 @@ fn an_aborted_transaction_is_forgotten_with_its_marker_even_if_the_cleaning_is_i
         world.log.set_config(world.config.clone());
         let (id, epoch, time) = (ProducerId(9), ProducerEpoch(0), world.now.as_timestamp());
         let append = |world: &mut World, batch: Bytes| {
-            world.log.append_as_leader(&batch, LeaderEpoch(0), world.now).unwrap();
+            world
+                .log
+                .append_as_leader(&batch, LeaderEpoch(0), world.now)
+                .unwrap();
             world.submit();
             world.settle();
         };
         for sequence in 0..24 {
             let producer = Some((id, epoch, sequence));
-            let mut batch =
-                BatchBuilder::new(BatchOptions { producer, transactional: true, ..BatchOptions::default() });
+            let mut batch = BatchBuilder::new(BatchOptions {
+                producer,
+                transactional: true,
+                ..BatchOptions::default()
+            });
             batch.push(time, Some(&[sequence as u8]), Some(&[0; 100_000]), &[]);
             append(&mut world, batch.build());
             append(
                 &mut world,
-                TxnMarker { commit: sequence > 0, coordinator_epoch: 0 }.batch(time, id, epoch),
+                TxnMarker {
+                    commit: sequence > 0,
+                    coordinator_epoch: 0,
+                }
+                .batch(time, id, epoch),
             );
             if sequence == 12 {
                 // Removes the aborted record. The marker stays for `delete.retention.ms`.
-                world.log.begin_cleaning(world.now, world.log.log_end_offset(), 1 << 20);
+                world
+                    .log
+                    .begin_cleaning(world.now, world.log.log_end_offset(), 1 << 20);
                 world.submit();
                 world.settle();
             }
         }
-        world.log.begin_cleaning(world.now + Duration::from_secs(1), world.log.log_end_offset(), 1 << 20);
+        world.log.begin_cleaning(
+            world.now + Duration::from_secs(1),
+            world.log.log_end_offset(),
+            1 << 20,
+        );
         world.submit();
         for _ in 0..operations {
             world.execute();
@@ -478,7 +614,10 @@ fn an_aborted_transaction_is_forgotten_with_its_marker_even_if_the_cleaning_is_i
             usize::from(has_marker),
             "{operations}"
         );
-        assert!(operations < 29 || !has_marker, "the last cleaning gets past the marker");
+        assert!(
+            operations < 29 || !has_marker,
+            "the last cleaning gets past the marker"
+        );
     }
 }
 
@@ -486,17 +625,26 @@ fn an_aborted_transaction_is_forgotten_with_its_marker_even_if_the_cleaning_is_i
 fn retention_goes_on_behind_a_segment_that_compaction_has_emptied() {
     let mut world = World::new(0);
     let retention = Some(Duration::from_secs(1));
-    world.log.set_config(LogConfig { delete: true, retention, ..world.config.clone() });
+    world.log.set_config(LogConfig {
+        delete: true,
+        retention,
+        ..world.config.clone()
+    });
     // Compaction removes records without a key.
     for _ in 0..2 {
         let mut batch = BatchBuilder::new(BatchOptions::default());
         batch.push(world.now.as_timestamp(), None, Some(&[0; 1000]), &[]);
-        world.log.append_as_leader(&batch.build(), LeaderEpoch(0), world.now).unwrap();
+        world
+            .log
+            .append_as_leader(&batch.build(), LeaderEpoch(0), world.now)
+            .unwrap();
     }
     world.settle();
     world.log.begin_cleaning(world.now, Offset(2), 1 << 20);
     world.settle();
     assert_eq!(world.log.segments()[0].facts.size_bytes, 0);
-    let expired = world.log.retain(world.now + Duration::from_secs(2), Offset(2));
+    let expired = world
+        .log
+        .retain(world.now + Duration::from_secs(2), Offset(2));
     assert_eq!(expired.map(|expired| expired.to), Some(Offset(2)));
 }

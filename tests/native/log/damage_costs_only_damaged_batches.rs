@@ -13,10 +13,15 @@ use tabmq::protocol::records::{BatchBuilder, BatchOptions, decode_records};
 use tabmq::storage::memory::MemoryStorage;
 use tabmq::storage::open_logs;
 use tabmq::time::{Duration, Instant};
-use tabmq::types::{LeaderEpoch, LogId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId, Uuid};
+use tabmq::types::{
+    LeaderEpoch, LogId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId, Uuid,
+};
 use tabmq_log::Losses;
 
-const ID: LogId = LogId { topic_id: TopicId(Uuid::from_u128(7)), partition: PartitionIndex(0) };
+const ID: LogId = LogId {
+    topic_id: TopicId(Uuid::from_u128(7)),
+    partition: PartitionIndex(0),
+};
 const BATCHES: i64 = 18;
 const END: Offset = Offset(2 * BATCHES);
 
@@ -38,9 +43,13 @@ fn batch(number: i64) -> Bytes {
 fn open(storage: &mut MemoryStorage, committed: Offset) -> (PartitionLog, Vec<RecoveryReport>) {
     let mut found = LogOpening::from(storage.recovered().logs.remove(&ID).unwrap_or_default());
     found.note_stored(committed);
-    let config = LogConfig { segment_bytes: 6 * batch(0).len() as u64, ..LogConfig::default() };
+    let config = LogConfig {
+        segment_bytes: 6 * batch(0).len() as u64,
+        ..LogConfig::default()
+    };
     let (mut log, ops, reports) = PartitionLog::recover(ID, config, found, Instant(0));
-    ops.into_iter().for_each(|op| drop(log.io_done(&storage.execute(op))));
+    ops.into_iter()
+        .for_each(|op| drop(log.io_done(&storage.execute(op))));
     log.expect_end(committed);
     (log, reports)
 }
@@ -53,20 +62,27 @@ fn fetch(log: &mut PartitionLog, storage: &mut MemoryStorage, numbers: &[i64]) {
             log.append_as_follower(&batch(*number), Instant(0)).unwrap();
         }
         while !log.io_idle() {
-            log.take_io().into_iter().for_each(|op| drop(log.io_done(&storage.execute(op))));
+            log.take_io()
+                .into_iter()
+                .for_each(|op| drop(log.io_done(&storage.execute(op))));
         }
     }
 }
 
 fn filled(numbers: &[i64]) -> MemoryStorage {
     let mut storage = MemoryStorage::default();
-    fetch(&mut open(&mut storage, Offset::ZERO).0, &mut storage, numbers);
+    fetch(
+        &mut open(&mut storage, Offset::ZERO).0,
+        &mut storage,
+        numbers,
+    );
     storage
 }
 
 fn read(log: &PartitionLog, storage: &MemoryStorage, number: i64) -> Option<Bytes> {
     let at = Offset(2 * number);
-    log.supply(&storage.read(ID, at, 1), at, log.log_end_offset(), 1, true).ok()
+    log.supply(&storage.read(ID, at, 1), at, log.log_end_offset(), 1, true)
+        .ok()
 }
 
 /// The bytes cut at each length, with a flipped bit in each byte, and deleted.
@@ -76,11 +92,17 @@ fn damaged(whole: &Bytes) -> impl Iterator<Item = Option<Bytes>> {
         bytes[at] ^= 1 << (at % 8);
         Bytes::from(bytes)
     };
-    (0..whole.len()).flat_map(move |at| [whole.slice(..at), flipped(at)]).map(Some).chain([None])
+    (0..whole.len())
+        .flat_map(move |at| [whole.slice(..at), flipped(at)])
+        .map(Some)
+        .chain([None])
 }
 
 fn with_chunk(whole: &MemoryStorage, base: Offset, bytes: Option<Bytes>) -> MemoryStorage {
-    let (mut storage, chunks) = (whole.clone(), Vec::from_iter(bytes.map(|bytes| Chunk { base, bytes })));
+    let (mut storage, chunks) = (
+        whole.clone(),
+        Vec::from_iter(bytes.map(|bytes| Chunk { base, bytes })),
+    );
     storage.execute(IoOp::Rewrite {
         log: ID,
         from: base,
@@ -92,37 +114,67 @@ fn with_chunk(whole: &MemoryStorage, base: Offset, bytes: Option<Bytes>) -> Memo
     storage
 }
 
-fn assert_repairable(mut log: PartitionLog, mut storage: MemoryStorage, numbers: &[i64], case: &str) {
-    let Some(from) = log.damaged_from() else { return };
+fn assert_repairable(
+    mut log: PartitionLog,
+    mut storage: MemoryStorage,
+    numbers: &[i64],
+    case: &str,
+) {
+    let Some(from) = log.damaged_from() else {
+        return;
+    };
     log.truncate_to(from);
     assert_eq!(log.damaged_from(), None, "{case}");
     fetch(&mut log, &mut storage, numbers);
     let (log, reports) = open(&mut storage, END);
     assert_eq!((log.damaged_from(), reports), (None, Vec::new()), "{case}");
-    assert!(numbers.iter().all(|number| read(&log, &storage, *number) == Some(batch(*number))), "{case}");
+    assert!(
+        numbers
+            .iter()
+            .all(|number| read(&log, &storage, *number) == Some(batch(*number))),
+        "{case}"
+    );
 }
 
 #[test]
 fn a_damaged_chunk_stays_stored_and_all_intact_batches_are_served() {
     for is_compacted in [false, true] {
-        let numbers = Vec::from_iter((0..BATCHES).filter(|number| !is_compacted || number % 3 != 1));
+        let numbers =
+            Vec::from_iter((0..BATCHES).filter(|number| !is_compacted || number % 3 != 1));
         let whole = filled(&numbers);
-        for Chunk { base, bytes: intact } in whole.chunks(ID) {
+        for Chunk {
+            base,
+            bytes: intact,
+        } in whole.chunks(ID)
+        {
             // Nothing tells a missing chunk from one that compaction has removed.
-            for (case, bytes) in damaged(&intact).filter(|bytes| bytes.is_some() || !is_compacted).enumerate()
+            for (case, bytes) in damaged(&intact)
+                .filter(|bytes| bytes.is_some() || !is_compacted)
+                .enumerate()
             {
                 let case = format!("compacted: {is_compacted}, chunk {base}, damage {case}");
                 let mut storage = with_chunk(&whole, base, bytes.clone());
                 let before = storage.chunks(ID);
                 let (log, _) = open(&mut storage, END);
-                assert!(storage.chunks(ID) == before || storage.chunks(ID) == whole.chunks(ID), "{case}");
+                assert!(
+                    storage.chunks(ID) == before || storage.chunks(ID) == whole.chunks(ID),
+                    "{case}"
+                );
                 for number in numbers.iter().copied() {
                     let (batch, offset) = (batch(number), Offset(2 * number));
                     let has = |bytes: &Bytes| bytes.chunks(batch.len()).any(|found| found == batch);
                     let is_lost = has(&intact) && !bytes.as_ref().is_some_and(has);
-                    assert_eq!(read(&log, &storage, number), (!is_lost).then_some(batch), "{case}: {offset}");
+                    assert_eq!(
+                        read(&log, &storage, number),
+                        (!is_lost).then_some(batch),
+                        "{case}: {offset}"
+                    );
                     let is_hole = log.holes().iter().any(|hole| hole.contains(&offset));
-                    assert_eq!(is_hole, is_lost && Some(base) >= whole.last_base(ID), "{case}: {offset}");
+                    assert_eq!(
+                        is_hole,
+                        is_lost && Some(base) >= whole.last_base(ID),
+                        "{case}: {offset}"
+                    );
                 }
                 assert_repairable(log, storage, &numbers, &case);
             }
@@ -135,12 +187,21 @@ fn after_a_crash_only_a_last_chunk_without_its_end_is_cut_off() {
     let whole = filled(&Vec::from_iter(0..BATCHES));
     let last = whole.last_chunk(ID).unwrap();
     for bytes in damaged(&last.bytes).flatten() {
-        let (log, reports) = open(&mut with_chunk(&whole, last.base, Some(bytes.clone())), last.base);
+        let (log, reports) = open(
+            &mut with_chunk(&whole, last.base, Some(bytes.clone())),
+            last.base,
+        );
         if bytes.len() < last.bytes.len() {
             let end = last.base.plus(2 * (bytes.len() / batch(0).len()) as i64);
-            assert_eq!((log.log_end_offset(), log.damaged_from(), reports.len()), (end, None, 1));
+            assert_eq!(
+                (log.log_end_offset(), log.damaged_from(), reports.len()),
+                (end, None, 1)
+            );
         } else {
-            assert!(log.log_end_offset() >= END, "no offset is used again: {bytes:?}");
+            assert!(
+                log.log_end_offset() >= END,
+                "no offset is used again: {bytes:?}"
+            );
         }
     }
 }
@@ -154,18 +215,38 @@ fn a_last_chunk_that_comes_back_hides_no_newer_record() {
         let (mut storage, reused) = (with_chunk(&whole, base, Some(Bytes::new())), base.plus(1));
         let (mut log, _) = open(&mut storage, reused);
         for _ in 0..8 {
-            log.append_as_leader(&batch(0), LeaderEpoch(9), Instant(0)).unwrap();
+            log.append_as_leader(&batch(0), LeaderEpoch(9), Instant(0))
+                .unwrap();
             fetch(&mut log, &mut storage, &[]);
         }
-        let (mut storage, end) = (with_chunk(&storage, base, Some(bytes)), log.log_end_offset());
+        let (mut storage, end) = (
+            with_chunk(&storage, base, Some(bytes)),
+            log.log_end_offset(),
+        );
         let (mut log, before) = (open(&mut storage, end).0, storage.chunks(ID));
         let from = |at| log.supply(&storage.read(ID, at, 1 << 20), at, end, 1 << 20, true);
-        assert_eq!(from(base), Err(Damaged { at: base, next: Some(reused) }));
-        assert_eq!(decode_records(&from(reused).unwrap().slice(..batch(0).len())).unwrap()[0].offset, reused);
+        assert_eq!(
+            from(base),
+            Err(Damaged {
+                at: base,
+                next: Some(reused)
+            })
+        );
+        assert_eq!(
+            decode_records(&from(reused).unwrap().slice(..batch(0).len())).unwrap()[0].offset,
+            reused
+        );
 
         let (min_lag, delete_retention) = (Duration::ZERO, Duration::ZERO);
-        let compaction = Some(CompactionRules { min_lag, max_lag: None, delete_retention });
-        log.set_config(LogConfig { compaction, ..LogConfig::default() });
+        let compaction = Some(CompactionRules {
+            min_lag,
+            max_lag: None,
+            delete_retention,
+        });
+        log.set_config(LogConfig {
+            compaction,
+            ..LogConfig::default()
+        });
         log.begin_cleaning(Instant(1000), end, 1 << 20);
         assert!(log.is_cleaning());
         fetch(&mut log, &mut storage, &[]);
@@ -179,9 +260,14 @@ fn a_damaged_row_costs_no_record() {
     let whole = filled(&numbers);
     for SegmentRow { base, bytes } in whole.recovered().logs.remove(&ID).unwrap().rows {
         for (case, bytes) in damaged(&bytes).enumerate() {
-            let (case, is_noticed) = (format!("row {base}, damage {case}"), bytes.is_some() || base.0 < 24);
-            let (mut storage, rows) =
-                (whole.clone(), Vec::from_iter(bytes.map(|bytes| SegmentRow { base, bytes })));
+            let (case, is_noticed) = (
+                format!("row {base}, damage {case}"),
+                bytes.is_some() || base.0 < 24,
+            );
+            let (mut storage, rows) = (
+                whole.clone(),
+                Vec::from_iter(bytes.map(|bytes| SegmentRow { base, bytes })),
+            );
             storage.execute(IoOp::Rewrite {
                 log: ID,
                 from: END,
@@ -191,12 +277,21 @@ fn a_damaged_row_costs_no_record() {
                 gone: vec![base],
             });
             let (log, reports) = open(&mut storage, END);
-            assert_eq!((log.log_start_offset(), log.log_end_offset()), (Offset::ZERO, END), "{case}");
-            assert!(
-                numbers.iter().all(|number| read(&log, &storage, *number) == Some(batch(*number))),
+            assert_eq!(
+                (log.log_start_offset(), log.log_end_offset()),
+                (Offset::ZERO, END),
                 "{case}"
             );
-            assert!(!is_noticed || (reports.len() == 1 && log.damaged_from().is_some()), "{case}");
+            assert!(
+                numbers
+                    .iter()
+                    .all(|number| read(&log, &storage, *number) == Some(batch(*number))),
+                "{case}"
+            );
+            assert!(
+                !is_noticed || (reports.len() == 1 && log.damaged_from().is_some()),
+                "{case}"
+            );
             assert_repairable(log, storage, &numbers, &case);
         }
     }
@@ -206,8 +301,18 @@ fn a_damaged_row_costs_no_record() {
 fn a_lost_row_is_repaired_from_a_log_start_inside_its_segment() {
     let numbers = Vec::from_iter(0..BATCHES);
     let mut storage = filled(&numbers);
-    let rows = vec![SegmentRow { base: Offset::ZERO, bytes: Bytes::new() }];
-    storage.execute(IoOp::Rewrite { log: ID, from: END, to: END, chunks: vec![], rows, gone: vec![] });
+    let rows = vec![SegmentRow {
+        base: Offset::ZERO,
+        bytes: Bytes::new(),
+    }];
+    storage.execute(IoOp::Rewrite {
+        log: ID,
+        from: END,
+        to: END,
+        chunks: vec![],
+        rows,
+        gone: vec![],
+    });
     let (mut log, _) = open(&mut storage, END);
     let start = log.delete_before(Offset(4), Instant(0));
     fetch(&mut log, &mut storage, &[]);
@@ -226,13 +331,21 @@ fn with_transactions() -> (PartitionLog, MemoryStorage) {
     let (mut log, _) = open(&mut whole, Offset::ZERO);
     for number in 0..30 {
         let producer = Some((id, epoch, number));
-        let mut records =
-            BatchBuilder::new(BatchOptions { producer, transactional: true, ..BatchOptions::default() });
+        let mut records = BatchBuilder::new(BatchOptions {
+            producer,
+            transactional: true,
+            ..BatchOptions::default()
+        });
         records.push(0, None, Some(&[0; 100]), &[]);
-        log.append_as_leader(&records.build(), LeaderEpoch(0), Instant(0)).unwrap();
+        log.append_as_leader(&records.build(), LeaderEpoch(0), Instant(0))
+            .unwrap();
         if number % 3 == 2 {
-            let marker = TxnMarker { commit: number == 8, coordinator_epoch: 0 };
-            log.append_as_leader(&marker.batch(0, id, epoch), LeaderEpoch(0), Instant(0)).unwrap();
+            let marker = TxnMarker {
+                commit: number == 8,
+                coordinator_epoch: 0,
+            };
+            log.append_as_leader(&marker.batch(0, id, epoch), LeaderEpoch(0), Instant(0))
+                .unwrap();
         }
         fetch(&mut log, &mut whole, &[]);
     }
@@ -242,9 +355,18 @@ fn with_transactions() -> (PartitionLog, MemoryStorage) {
 #[test]
 fn an_abort_marker_that_a_compacted_segment_has_lost_is_served() {
     let (log, storage) = with_transactions();
-    let whole =
-        log.supply(&storage.read(ID, Offset(3), 1 << 20), Offset(3), Offset(10), 1 << 20, true).unwrap();
-    let data = batches(&whole).flatten().filter(|(header, _)| !header.is_control());
+    let whole = log
+        .supply(
+            &storage.read(ID, Offset(3), 1 << 20),
+            Offset(3),
+            Offset(10),
+            1 << 20,
+            true,
+        )
+        .unwrap();
+    let data = batches(&whole)
+        .flatten()
+        .filter(|(header, _)| !header.is_control());
     let data = data.flat_map(|(_, range)| whole.slice(range)).collect();
     assert_eq!(log.with_abort_markers(Offset(3), data), whole);
     assert_eq!(log.with_abort_markers(Offset(3), whole.clone()), whole);
@@ -254,13 +376,33 @@ fn an_abort_marker_that_a_compacted_segment_has_lost_is_served() {
 fn an_unreadable_or_deleted_row_commits_no_aborted_transaction() {
     let (log, whole) = with_transactions();
     let aborted = |log: &PartitionLog| log.aborted_between(Offset::ZERO, log.log_end_offset());
-    for (segment, copies) in log.segments().iter().flat_map(|segment| [(segment, 0), (segment, 1)]) {
+    for (segment, copies) in log
+        .segments()
+        .iter()
+        .flat_map(|segment| [(segment, 0), (segment, 1)])
+    {
         let (mut storage, gone) = (whole.clone(), vec![segment.base]);
-        let rows = vec![SegmentRow { base: segment.base, bytes: Bytes::new() }; copies];
-        storage.execute(IoOp::Rewrite { log: ID, from: END, to: END, chunks: vec![], rows, gone });
+        let rows = vec![
+            SegmentRow {
+                base: segment.base,
+                bytes: Bytes::new()
+            };
+            copies
+        ];
+        storage.execute(IoOp::Rewrite {
+            log: ID,
+            from: END,
+            to: END,
+            chunks: vec![],
+            rows,
+            gone,
+        });
         let storage = RefCell::new(storage);
-        let opened = pin!(open_logs(&storage, Instant(0))).poll(&mut Context::from_waker(Waker::noop()));
-        let Poll::Ready(Ok(mut opened)) = opened else { panic!("memory answers at once") };
+        let opened =
+            pin!(open_logs(&storage, Instant(0))).poll(&mut Context::from_waker(Waker::noop()));
+        let Poll::Ready(Ok(mut opened)) = opened else {
+            panic!("memory answers at once")
+        };
         let found = opened.logs.remove(&ID).unwrap();
         let (reopened, ..) = PartitionLog::recover(ID, LogConfig::default(), found, Instant(0));
         assert_eq!(aborted(&reopened), aborted(&log), "row {}", segment.base);
@@ -272,21 +414,39 @@ fn compaction_goes_on_after_a_damaged_segment_and_keeps_its_tombstones() {
     let mut whole = MemoryStorage::default();
     let (mut log, _) = open(&mut whole, Offset::ZERO);
     for offset in 0..60 {
-        let key: &[u8] = if offset % 30 == 0 { b"deleted" } else { b"updated" };
+        let key: &[u8] = if offset % 30 == 0 {
+            b"deleted"
+        } else {
+            b"updated"
+        };
         let mut records = BatchBuilder::new(BatchOptions::default());
         records.push(0, Some(key), (offset != 30).then_some(&[0; 100][..]), &[]);
-        log.append_as_leader(&records.build(), LeaderEpoch(0), Instant(0)).unwrap();
+        log.append_as_leader(&records.build(), LeaderEpoch(0), Instant(0))
+            .unwrap();
         fetch(&mut log, &mut whole, &[]);
     }
     let mut storage = with_chunk(&whole, Offset(2), None);
     let (mut log, _) = open(&mut storage, Offset(60));
-    let rules = CompactionRules { min_lag: Duration::ZERO, max_lag: None, delete_retention: Duration::ZERO };
-    log.set_config(LogConfig { compaction: Some(rules), ..LogConfig::default() });
+    let rules = CompactionRules {
+        min_lag: Duration::ZERO,
+        max_lag: None,
+        delete_retention: Duration::ZERO,
+    };
+    log.set_config(LogConfig {
+        compaction: Some(rules),
+        ..LogConfig::default()
+    });
     for high_watermark in [40, 40, 50, 60] {
         log.begin_cleaning(Instant(1000), Offset(high_watermark), 1 << 20);
         fetch(&mut log, &mut storage, &[]);
     }
     assert_eq!(log.dirt(Instant(1000), Offset(60)), None);
-    let first_from = |number| Some(decode_records(&read(&log, &storage, number)?).unwrap()[0].offset.0);
+    let first_from = |number| {
+        Some(
+            decode_records(&read(&log, &storage, number)?).unwrap()[0]
+                .offset
+                .0,
+        )
+    };
     assert_eq!([0, 1, 5].map(first_from), [Some(0), None, Some(30)]);
 }

@@ -38,15 +38,22 @@ fn write(
     batches: i32,
     checkpoint_bytes: Option<u64>,
 ) -> PartitionLog {
-    let id = LogId { topic_id: TopicId(Uuid::from_u128(7)), partition: PartitionIndex(partition) };
-    let (mut log, ..) = PartitionLog::recover(id, LogConfig::default(), LogOpening::default(), Instant(0));
-    checkpoint_bytes.into_iter().for_each(|bytes| log.set_checkpoint_bytes(bytes));
+    let id = LogId {
+        topic_id: TopicId(Uuid::from_u128(7)),
+        partition: PartitionIndex(partition),
+    };
+    let (mut log, ..) =
+        PartitionLog::recover(id, LogConfig::default(), LogOpening::default(), Instant(0));
+    checkpoint_bytes
+        .into_iter()
+        .for_each(|bytes| log.set_checkpoint_bytes(bytes));
     for at in 0..batches {
         let mut batch = BatchBuilder::new(BatchOptions::default());
         // With two records, a read that goes on after a chunk's base brings that chunk again.
         batch.push(at.into(), None, Some(&[7; 5000]), &[]);
         batch.push(at.into(), None, Some(&[7; 5000]), &[]);
-        log.append_as_leader(&batch.build(), LeaderEpoch(at / 10), Instant(0)).unwrap();
+        log.append_as_leader(&batch.build(), LeaderEpoch(at / 10), Instant(0))
+            .unwrap();
         for op in log.take_io() {
             log.io_done(&storage.execute(op));
         }
@@ -57,10 +64,17 @@ fn write(
 /// The opened logs, and the bytes that were read.
 fn open(storage: Counting) -> (Vec<PartitionLog>, usize) {
     let storage = RefCell::new(storage);
-    let polled = pin!(open_logs(&storage, Instant(0))).poll(&mut Context::from_waker(Waker::noop()));
-    let Poll::Ready(Ok(opened)) = polled else { panic!("a storage in memory opens at once") };
-    let recover = |(id, found)| PartitionLog::recover(id, LogConfig::default(), found, Instant(0)).0;
-    (opened.logs.into_iter().map(recover).collect(), storage.into_inner().bytes_read)
+    let polled =
+        pin!(open_logs(&storage, Instant(0))).poll(&mut Context::from_waker(Waker::noop()));
+    let Poll::Ready(Ok(opened)) = polled else {
+        panic!("a storage in memory opens at once")
+    };
+    let recover =
+        |(id, found)| PartitionLog::recover(id, LogConfig::default(), found, Instant(0)).0;
+    (
+        opened.logs.into_iter().map(recover).collect(),
+        storage.into_inner().bytes_read,
+    )
 }
 
 fn assert_same(found: &PartitionLog, written: &PartitionLog) {
@@ -75,10 +89,15 @@ fn assert_same(found: &PartitionLog, written: &PartitionLog) {
 fn a_last_segment_that_takes_many_reads_is_found_whole() {
     for (logs, batches) in [(1, 1300), (40, 90)] {
         let mut storage = Counting::default();
-        let written: Vec<_> = (0..logs).map(|at| write(&mut storage, at, batches, None)).collect();
+        let written: Vec<_> = (0..logs)
+            .map(|at| write(&mut storage, at, batches, None))
+            .collect();
         let (found, _) = open(storage);
         assert_eq!(found.len(), written.len());
-        found.iter().zip(&written).for_each(|(found, written)| assert_same(found, written));
+        found
+            .iter()
+            .zip(&written)
+            .for_each(|(found, written)| assert_same(found, written));
     }
 }
 
@@ -95,7 +114,18 @@ fn only_what_follows_a_checkpoint_is_read() {
 fn a_checkpoint_whose_chunk_is_lost_does_not_count() {
     let mut storage = Counting::default();
     let log = write(&mut storage, 0, 50, Some(32 << 10)).id();
-    let (from, to, chunks, rows, gone) = (Offset(70), Offset(100), Vec::new(), Vec::new(), Vec::new());
-    storage.execute(IoOp::Rewrite { log, from, to, chunks, rows, gone });
-    assert_same(&open(storage).0[0], &write(&mut Counting::default(), 0, 35, None));
+    let (from, to, chunks, rows, gone) =
+        (Offset(70), Offset(100), Vec::new(), Vec::new(), Vec::new());
+    storage.execute(IoOp::Rewrite {
+        log,
+        from,
+        to,
+        chunks,
+        rows,
+        gone,
+    });
+    assert_same(
+        &open(storage).0[0],
+        &write(&mut Counting::default(), 0, 35, None),
+    );
 }

@@ -8,7 +8,8 @@ use bytes::{Bytes, BytesMut};
 use proptest::prelude::*;
 use tabmq::log::io::{IoError, IoOp, IoResult};
 use tabmq::log::{
-    AppendError, IoOutcome, LogConfig, LogOpening, PartitionLog, ReadOutcome, TimestampLookup, stored_batches,
+    AppendError, IoOutcome, LogConfig, LogOpening, PartitionLog, ReadOutcome, TimestampLookup,
+    stored_batches,
 };
 use tabmq::protocol::batch::{self, BatchHeader};
 use tabmq::protocol::records::{BatchBuilder, BatchOptions, decode_records};
@@ -105,7 +106,10 @@ fn config(tail_bytes: usize) -> LogConfig {
 
 /// Small segments make rolls and deletions frequent. Batches of 70 kB need large ones.
 fn small(config: LogConfig) -> LogConfig {
-    LogConfig { segment_bytes: 1500, ..config }
+    LogConfig {
+        segment_bytes: 1500,
+        ..config
+    }
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -144,7 +148,8 @@ const ID: LogId = LogId::METADATA;
 impl World {
     fn new(config: LogConfig) -> World {
         let now = Instant(1_000_000);
-        let (log, ops, reports) = PartitionLog::recover(ID, config.clone(), LogOpening::default(), now);
+        let (log, ops, reports) =
+            PartitionLog::recover(ID, config.clone(), LogOpening::default(), now);
         assert!(ops.is_empty() && reports.is_empty());
         World {
             config,
@@ -164,7 +169,12 @@ impl World {
         self.now = self.now + Duration::from_millis(3);
         self.sink_log_start();
         match *op {
-            Op::Append { batches, records, value_bytes, new_epoch } => {
+            Op::Append {
+                batches,
+                records,
+                value_bytes,
+                new_epoch,
+            } => {
                 self.epoch += i32::from(new_epoch);
                 let mut all = BytesMut::new();
                 for _ in 0..batches {
@@ -172,8 +182,17 @@ impl World {
                 }
                 self.append(all.freeze());
             }
-            Op::AppendIdempotent { producer, step, records } => self.idempotent(producer, step, records),
-            Op::Follow { batches, records, value_bytes, new_epoch } => {
+            Op::AppendIdempotent {
+                producer,
+                step,
+                records,
+            } => self.idempotent(producer, step, records),
+            Op::Follow {
+                batches,
+                records,
+                value_bytes,
+                new_epoch,
+            } => {
                 self.epoch += i32::from(new_epoch);
                 self.follow(batches, records, value_bytes);
             }
@@ -193,7 +212,8 @@ impl World {
                 assert_eq!(start, self.log_start);
             }
             Op::RestartAt(offset) => {
-                self.log.truncate_fully_and_start_at(Offset(i64::from(offset)));
+                self.log
+                    .truncate_fully_and_start_at(Offset(i64::from(offset)));
                 self.model.clear();
                 self.log_start = Offset(i64::from(offset));
                 // Waits for the storage, because the model can't predict the result of a crash before this is committed.
@@ -205,7 +225,12 @@ impl World {
                 self.log.evict_to(bytes);
             }
             Op::Crash => self.crash(),
-            Op::Read { from, up_to, bytes_max, min_one } => {
+            Op::Read {
+                from,
+                up_to,
+                bytes_max,
+                min_one,
+            } => {
                 self.read(self.at(from), self.at(up_to), bytes_max, min_one);
             }
             Op::LookUp(share) => self.look_up(share),
@@ -227,20 +252,36 @@ impl World {
         Offset(start + (end - start) * i64::from(share) / 255)
     }
 
-    fn batch(&self, records: usize, value_bytes: usize, producer: Option<(i64, i16, i32)>) -> Bytes {
+    fn batch(
+        &self,
+        records: usize,
+        value_bytes: usize,
+        producer: Option<(i64, i16, i32)>,
+    ) -> Bytes {
         let producer = producer.map(|(id, epoch, seq)| (ProducerId(id), ProducerEpoch(epoch), seq));
-        let mut builder = BatchBuilder::new(BatchOptions { producer, ..BatchOptions::default() });
+        let mut builder = BatchBuilder::new(BatchOptions {
+            producer,
+            ..BatchOptions::default()
+        });
         for i in 0..records {
             // The timestamps are not in order, since look-ups must not rely on that.
             let timestamp = self.now.as_timestamp() + [0, 7, -5, 2][i % 4];
-            builder.push(timestamp, None, Some(&vec![i as u8; value_bytes / records]), &[]);
+            builder.push(
+                timestamp,
+                None,
+                Some(&vec![i as u8; value_bytes / records]),
+                &[],
+            );
         }
         builder.build()
     }
 
     fn append(&mut self, records: Bytes) {
         let end = self.log.log_end_offset();
-        match self.log.append_as_leader(&records, LeaderEpoch(self.epoch), self.now) {
+        match self
+            .log
+            .append_as_leader(&records, LeaderEpoch(self.epoch), self.now)
+        {
             Ok(info) => {
                 assert!(!info.duplicate);
                 assert_eq!(info.first_offset, end);
@@ -263,7 +304,10 @@ impl World {
             batch::set_leader_epoch(&mut copy[range.clone()], LeaderEpoch(self.epoch));
             next = next.plus(i64::from(header.record_count));
             let bytes = Bytes::copy_from_slice(&copy[range]);
-            self.model.push(Stored { header: BatchHeader::parse(&bytes).expect("built here"), bytes });
+            self.model.push(Stored {
+                header: BatchHeader::parse(&bytes).expect("built here"),
+                bytes,
+            });
         }
     }
 
@@ -271,7 +315,12 @@ impl World {
         let known = self.producer_in_model(producer);
         let sent = self.sent.entry(producer).or_default();
         let (epoch, next) = known.as_ref().map_or((0, 0), |(epoch, batches)| {
-            (*epoch, batches.last().map_or(0, |(last, ..)| last.wrapping_add(1) & i32::MAX))
+            (
+                *epoch,
+                batches
+                    .last()
+                    .map_or(0, |(last, ..)| last.wrapping_add(1) & i32::MAX),
+            )
         });
         let (epoch, sequence, records) = match (step, sent.last()) {
             (1, Some(last)) => *last,
@@ -283,12 +332,19 @@ impl World {
         };
         let bytes = self.batch(records, 40, Some((producer, epoch, sequence)));
         let end = self.log.log_end_offset();
-        let result = self.log.append_as_leader(&bytes, LeaderEpoch(self.epoch), self.now);
+        let result = self
+            .log
+            .append_as_leader(&bytes, LeaderEpoch(self.epoch), self.now);
         let last_sequence = batch::sequence_after(sequence, records as i32 - 1);
-        let original = known.as_ref().filter(|(known, _)| *known == epoch).and_then(|(_, batches)| {
-            let count = records as i32 - 1;
-            batches.iter().find(|(last, _, delta)| *last == last_sequence && *delta == count)
-        });
+        let original = known
+            .as_ref()
+            .filter(|(known, _)| *known == epoch)
+            .and_then(|(_, batches)| {
+                let count = records as i32 - 1;
+                batches
+                    .iter()
+                    .find(|(last, _, delta)| *last == last_sequence && *delta == count)
+            });
         match result {
             Ok(info) if info.duplicate => {
                 let (_, last_offset, delta) = original.expect("known to the model");
@@ -300,16 +356,24 @@ impl World {
                 assert_eq!(info.first_offset, end);
                 if let Some((known_epoch, _)) = &known {
                     assert!(
-                        epoch >= *known_epoch && sequence == if epoch == *known_epoch { next } else { 0 }
+                        epoch >= *known_epoch
+                            && sequence == if epoch == *known_epoch { next } else { 0 }
                     );
                 }
                 self.note(&bytes, end);
-                self.sent.entry(producer).or_default().push((epoch, sequence, records));
+                self.sent
+                    .entry(producer)
+                    .or_default()
+                    .push((epoch, sequence, records));
             }
             Err(AppendError::OutOfOrderSequence { got, .. }) => {
                 assert_eq!(got, sequence);
-                let (known_epoch, _) = known.as_ref().expect("an unknown producer may start anywhere");
-                assert!(original.is_none() && sequence != if epoch == *known_epoch { next } else { 0 });
+                let (known_epoch, _) = known
+                    .as_ref()
+                    .expect("an unknown producer may start anywhere");
+                assert!(
+                    original.is_none() && sequence != if epoch == *known_epoch { next } else { 0 }
+                );
             }
             Err(AppendError::InvalidProducerEpoch { current, .. }) => {
                 assert_eq!(Some(current.0), known.as_ref().map(|(epoch, _)| *epoch));
@@ -332,7 +396,11 @@ impl World {
             if entry.0 != header.producer_epoch.0 {
                 *entry = (header.producer_epoch.0, Vec::new());
             }
-            entry.1.push((header.last_sequence(), header.last_offset(), header.last_offset_delta));
+            entry.1.push((
+                header.last_sequence(),
+                header.last_offset(),
+                header.last_offset_delta,
+            ));
             if entry.1.len() > 5 {
                 entry.1.remove(0);
             }
@@ -372,11 +440,16 @@ impl World {
     }
 
     fn deliver(&mut self) {
-        let Some(result) = self.executed.pop_front() else { return };
+        let Some(result) = self.executed.pop_front() else {
+            return;
+        };
         let durable = self.log.durable_end_offset();
         match self.log.io_done(&result) {
             IoOutcome::Done { durable_end_offset } => {
-                assert!(durable_end_offset >= durable || self.log.log_end_offset() == durable_end_offset);
+                assert!(
+                    durable_end_offset >= durable
+                        || self.log.log_end_offset() == durable_end_offset
+                );
             }
             IoOutcome::Failed { log_end_offset, .. } => {
                 assert_eq!(log_end_offset, self.log.log_end_offset());
@@ -416,41 +489,71 @@ impl World {
         let durable = self.log.durable_end_offset();
         self.submitted.clear();
         self.executed.clear();
-        let recovered = self.storage.recovered().logs.remove(&ID).unwrap_or_default();
-        let (log, ops, reports) = PartitionLog::recover(ID, self.config.clone(), recovered, self.now);
+        let recovered = self
+            .storage
+            .recovered()
+            .logs
+            .remove(&ID)
+            .unwrap_or_default();
+        let (log, ops, reports) =
+            PartitionLog::recover(ID, self.config.clone(), recovered, self.now);
         assert_eq!(reports, [], "storage was never torn");
         let first = log.segments()[0].base;
         let stored = self.stored(first);
-        let mut model: Vec<Stored> = self.model.iter().filter(|b| b.next() <= first).cloned().collect();
+        let mut model: Vec<Stored> = self
+            .model
+            .iter()
+            .filter(|b| b.next() <= first)
+            .cloned()
+            .collect();
         model.extend(stored);
         let below = |all: &[Stored]| -> Vec<Stored> {
-            all.iter().filter(|b| b.next() <= durable && b.base() >= self.log_start).cloned().collect()
+            all.iter()
+                .filter(|b| b.next() <= durable && b.base() >= self.log_start)
+                .cloned()
+                .collect()
         };
-        assert_eq!(below(&model), below(&self.model), "what was durable is there");
+        assert_eq!(
+            below(&model),
+            below(&self.model),
+            "what was durable is there"
+        );
         assert!(log.log_end_offset() >= durable);
         assert_eq!(log.durable_end_offset(), log.log_end_offset());
         self.log_start = log.log_start_offset();
         self.model = model;
         self.log = log;
         self.submitted.extend(ops);
-        self.epoch = self.epoch.max(self.log.latest_epoch().map_or(0, |epoch| epoch.0));
+        self.epoch = self
+            .epoch
+            .max(self.log.latest_epoch().map_or(0, |epoch| epoch.0));
     }
 
     /// The stored batches of the segments from `first` on. Older chunks are about to be deleted, and may be incomplete.
     fn stored(&self, first: Offset) -> Vec<Stored> {
         let mut all = Vec::new();
-        for chunk in self.storage.chunks(ID).into_iter().filter(|chunk| chunk.base >= first) {
+        for chunk in self
+            .storage
+            .chunks(ID)
+            .into_iter()
+            .filter(|chunk| chunk.base >= first)
+        {
             for (i, entry) in stored_batches(&chunk, true).enumerate() {
                 let (header, range) = entry.expect("whole");
                 assert!(i > 0 || header.base_offset == chunk.base);
-                all.push(Stored { header, bytes: chunk.bytes.slice(range) });
+                all.push(Stored {
+                    header,
+                    bytes: chunk.bytes.slice(range),
+                });
             }
         }
         all
     }
 
     fn model_end(&self) -> Offset {
-        self.model.last().map_or(self.log.log_start_offset(), |stored| stored.next())
+        self.model
+            .last()
+            .map_or(self.log.log_start_offset(), |stored| stored.next())
     }
 
     fn read(&mut self, from: Offset, up_to: Offset, bytes_max: usize, min_one: bool) {
@@ -460,16 +563,20 @@ impl World {
         let found = match self.log.read(from, up_to, bytes_max, min_one) {
             ReadOutcome::Batches(bytes) => bytes,
             ReadOutcome::NeedsIo(op) => {
-                let IoResult::Read(chunks) = self.after_submitted(op) else { panic!("a read failed") };
-                self.log.supply(&chunks, from, up_to, bytes_max, min_one).expect("undamaged")
+                let IoResult::Read(chunks) = self.after_submitted(op) else {
+                    panic!("a read failed")
+                };
+                self.log
+                    .supply(&chunks, from, up_to, bytes_max, min_one)
+                    .expect("undamaged")
             }
             ReadOutcome::OutOfRange => panic!("within the log"),
         };
         let mut expected = BytesMut::new();
         if from < up_to && (bytes_max > 0 || min_one) {
             for stored in self.model.iter().filter(|stored| stored.next() > from) {
-                let fits =
-                    expected.len() + stored.bytes.len() <= bytes_max || (expected.is_empty() && min_one);
+                let fits = expected.len() + stored.bytes.len() <= bytes_max
+                    || (expected.is_empty() && min_one);
                 if !fits || stored.next() > up_to {
                     break;
                 }
@@ -500,10 +607,17 @@ impl World {
         let end = self.log.log_end_offset();
         let mut lookup = self.log.offset_for_timestamp(timestamp, end);
         while let TimestampLookup::NeedsIo { op, at } = lookup {
-            let IoResult::Read(chunks) = self.after_submitted(op) else { panic!("a read failed") };
-            lookup = self.log.resume_timestamp_lookup(timestamp, end, at, &chunks);
+            let IoResult::Read(chunks) = self.after_submitted(op) else {
+                panic!("a read failed")
+            };
+            lookup = self
+                .log
+                .resume_timestamp_lookup(timestamp, end, at, &chunks);
         }
-        let records = self.model.iter().flat_map(|stored| decode_records(&stored.bytes).expect("built here"));
+        let records = self
+            .model
+            .iter()
+            .flat_map(|stored| decode_records(&stored.bytes).expect("built here"));
         let expected = records
             .filter(|r| r.offset >= self.log_start)
             .find(|r| r.timestamp >= timestamp)
@@ -524,33 +638,69 @@ impl World {
         }
         assert_eq!(log.log_end_offset(), self.model_end());
         let first = log.segments()[0].base;
-        let held: u64 =
-            self.model.iter().filter(|b| b.base() >= first).map(|stored| stored.bytes.len() as u64).sum();
+        let held: u64 = self
+            .model
+            .iter()
+            .filter(|b| b.base() >= first)
+            .map(|stored| stored.bytes.len() as u64)
+            .sum();
         assert_eq!(log.size_bytes(), held);
-        let latest = self.model.iter().filter(|b| b.base() >= first).map(|b| b.header.max_timestamp).max();
+        let latest = self
+            .model
+            .iter()
+            .filter(|b| b.base() >= first)
+            .map(|b| b.header.max_timestamp)
+            .max();
         assert_eq!(log.max_timestamp(), latest);
-        for stored in self.model.iter().filter(|stored| stored.base() >= log.log_start_offset()) {
-            assert_eq!(log.epoch_at(stored.base()), Some(stored.header.partition_leader_epoch));
+        for stored in self
+            .model
+            .iter()
+            .filter(|stored| stored.base() >= log.log_start_offset())
+        {
+            assert_eq!(
+                log.epoch_at(stored.base()),
+                Some(stored.header.partition_leader_epoch)
+            );
         }
         for producer in 1..4 {
             let found = log.producers().producer(ProducerId(producer)).map(|entry| {
-                let batches = entry.batches().map(|b| (b.last_sequence, b.last_offset, b.offset_delta));
+                let batches = entry
+                    .batches()
+                    .map(|b| (b.last_sequence, b.last_offset, b.offset_delta));
                 (entry.epoch.0, batches.collect::<Vec<_>>())
             });
-            assert_eq!(found, self.producer_in_model(producer), "producer {producer}");
+            assert_eq!(
+                found,
+                self.producer_in_model(producer),
+                "producer {producer}"
+            );
         }
     }
 
     /// Checks that a broker which restarts now finds everything that the log reports as durable.
     fn check_durable(&self) {
-        let recovered = self.storage.clone().recovered().logs.remove(&ID).unwrap_or_default();
+        let recovered = self
+            .storage
+            .clone()
+            .recovered()
+            .logs
+            .remove(&ID)
+            .unwrap_or_default();
         let (log, _, reports) = PartitionLog::recover(ID, self.config.clone(), recovered, self.now);
         assert_eq!(reports, []);
         let durable = self.log.durable_end_offset();
         assert!(log.log_end_offset() >= durable || durable == self.log.log_start_offset());
         let stored = self.stored(log.segments()[0].base);
-        for expected in self.model.iter().filter(|b| b.base() >= self.log_start && b.next() <= durable) {
-            assert!(stored.contains(expected), "durable, but not stored: {:?}", expected.header);
+        for expected in self
+            .model
+            .iter()
+            .filter(|b| b.base() >= self.log_start && b.next() <= durable)
+        {
+            assert!(
+                stored.contains(expected),
+                "durable, but not stored: {:?}",
+                expected.header
+            );
         }
     }
 }

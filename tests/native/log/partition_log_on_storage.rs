@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use bytes::{Bytes, BytesMut};
 use tabmq::log::io::{Chunk, Claim, IoOp, IoResult};
 use tabmq::log::{
-    AppendError, CompactionRules, CutReason, Damaged, LogConfig, PartitionLog, ReadOutcome, RecoveryReport,
-    unsealed,
+    AppendError, CompactionRules, CutReason, Damaged, LogConfig, PartitionLog, ReadOutcome,
+    RecoveryReport, unsealed,
 };
 use tabmq::protocol::batch::{self, BatchError};
 use tabmq::protocol::records::{BatchBuilder, BatchOptions};
@@ -48,11 +48,19 @@ fn filled(config: &LogConfig) -> FaultyStorage {
     let (mut log, _) = open(&mut storage, config);
     for records in [2, 3] {
         for _ in 0..3 {
-            log.append_as_leader(&batch_of(records), LeaderEpoch(4), NOW).expect("appends");
+            log.append_as_leader(&batch_of(records), LeaderEpoch(4), NOW)
+                .expect("appends");
         }
         settle(&mut log, &mut storage);
     }
-    assert_eq!(storage.chunks(ID).iter().map(|chunk| chunk.base.0).collect::<Vec<_>>(), [0, 6]);
+    assert_eq!(
+        storage
+            .chunks(ID)
+            .iter()
+            .map(|chunk| chunk.base.0)
+            .collect::<Vec<_>>(),
+        [0, 6]
+    );
     storage
 }
 
@@ -62,14 +70,17 @@ fn reads_whole(log: &PartitionLog, storage: &mut FaultyStorage) -> Offset {
         let bytes = match log.read(at, log.log_end_offset(), 1000, true) {
             ReadOutcome::Batches(bytes) => bytes,
             ReadOutcome::NeedsIo(op) => match storage.execute(op) {
-                IoResult::Read(chunks) => {
-                    log.supply(&chunks, at, log.log_end_offset(), 1000, true).expect("undamaged")
-                }
+                IoResult::Read(chunks) => log
+                    .supply(&chunks, at, log.log_end_offset(), 1000, true)
+                    .expect("undamaged"),
                 other => panic!("{other:?}"),
             },
             ReadOutcome::OutOfRange => panic!("{at} is within the log"),
         };
-        let (header, range) = batch::batches(&bytes).next().expect("at least one").expect("whole");
+        let (header, range) = batch::batches(&bytes)
+            .next()
+            .expect("at least one")
+            .expect("whole");
         batch::validate_batch(&bytes[range]).expect("valid");
         at = header.next_offset();
     }
@@ -80,19 +91,33 @@ fn reads_whole(log: &PartitionLog, storage: &mut FaultyStorage) -> Offset {
 fn a_truncated_chunk_loses_only_its_last_batch() {
     let config = LogConfig::default();
     let mut storage = filled(&config);
-    storage.corrupt_chunk(ID, Offset(6), |bytes| bytes.truncate(3 * batch_of(3).len() - 5));
+    storage.corrupt_chunk(ID, Offset(6), |bytes| {
+        bytes.truncate(3 * batch_of(3).len() - 5)
+    });
     let (mut log, reports) = open(&mut storage, &config);
     let bytes_cut = batch_of(3).len() as u64 - 5;
     let reason = CutReason::CorruptBatch(BatchError::CutShort);
-    assert_eq!(reports, [RecoveryReport { log: ID, end: Offset(12), bytes_cut, reason }]);
+    assert_eq!(
+        reports,
+        [RecoveryReport {
+            log: ID,
+            end: Offset(12),
+            bytes_cut,
+            reason
+        }]
+    );
     assert_eq!(log.log_end_offset(), Offset(12));
 
-    log.append_as_leader(&batch_of(1), LeaderEpoch(5), NOW).expect("goes on");
+    log.append_as_leader(&batch_of(1), LeaderEpoch(5), NOW)
+        .expect("goes on");
     settle(&mut log, &mut storage);
     let (log, reports) = open(&mut storage, &config);
     assert_eq!(reports, [], "the cut is in storage too");
     assert_eq!(reads_whole(&log, &mut storage), Offset(13));
-    assert_eq!(log.end_offset_for_epoch(LeaderEpoch(4)), Some((LeaderEpoch(4), Offset(12))));
+    assert_eq!(
+        log.end_offset_for_epoch(LeaderEpoch(4)),
+        Some((LeaderEpoch(4), Offset(12)))
+    );
 }
 
 #[test]
@@ -103,8 +128,14 @@ fn a_flipped_bit_truncates_the_metadata_log_at_its_batch() {
     let (log, reports) = open(&mut storage, &config);
     let [report] = reports.try_into().expect("one thing was wrong");
     assert_eq!((report.end, log.log_end_offset()), (Offset(2), Offset(2)));
-    assert_eq!(report.bytes_cut, (2 * batch_of(2).len() + 3 * batch_of(3).len()) as u64);
-    assert!(matches!(report.reason, CutReason::CorruptBatch(BatchError::Crc { .. })));
+    assert_eq!(
+        report.bytes_cut,
+        (2 * batch_of(2).len() + 3 * batch_of(3).len()) as u64
+    );
+    assert!(matches!(
+        report.reason,
+        CutReason::CorruptBatch(BatchError::Crc { .. })
+    ));
     assert_eq!(storage.chunks(ID).len(), 1);
     assert_eq!(reads_whole(&log, &mut storage), Offset(2));
 }
@@ -118,7 +149,11 @@ fn a_flipped_bit_in_an_offset_or_a_leader_epoch_truncates_the_metadata_log_at_it
         storage.corrupt_chunk(ID, Offset(6), |bytes| bytes[batch_of(3).len() + at] ^= 1);
         let (log, reports) = open(&mut storage, &config);
         let [report] = reports.try_into().expect("one thing was wrong");
-        assert_eq!((report.end, log.log_end_offset()), (Offset(9), Offset(9)), "byte {at}");
+        assert_eq!(
+            (report.end, log.log_end_offset()),
+            (Offset(9), Offset(9)),
+            "byte {at}"
+        );
         assert_eq!(report.bytes_cut, 2 * batch_of(3).len() as u64);
         assert_eq!(log.latest_epoch(), Some(LeaderEpoch(4)));
         assert_eq!(reads_whole(&log, &mut storage), Offset(9));
@@ -131,7 +166,10 @@ fn a_missing_seal_is_reported_and_no_record_is_lost() {
     let mut storage = filled(&config);
     storage.corrupt_chunk(ID, Offset(6), |bytes| bytes.truncate(bytes.len() - 1));
     let (log, reports) = open(&mut storage, &config);
-    assert_eq!(reports.iter().map(|report| report.end).collect::<Vec<_>>(), [Offset(15)]);
+    assert_eq!(
+        reports.iter().map(|report| report.end).collect::<Vec<_>>(),
+        [Offset(15)]
+    );
     assert_eq!(reads_whole(&log, &mut storage), Offset(15));
     assert_eq!(open(&mut storage, &config).1, [], "it is sealed again");
 }
@@ -154,12 +192,19 @@ fn logs_from_before_there_were_seals_can_be_read_and_appended_to() {
         bytes[1..5].copy_from_slice(&crc);
         row.bytes = bytes.into();
     }
-    storage.execute(IoOp::Append { log: ID, chunks: Vec::new(), rows, flush: false, claim: Claim::None });
+    storage.execute(IoOp::Append {
+        log: ID,
+        chunks: Vec::new(),
+        rows,
+        flush: false,
+        claim: Claim::None,
+    });
     let (mut log, reports) = open(&mut storage, &config);
     assert_eq!(reports, []);
     assert_eq!(reads_whole(&log, &mut storage), Offset(15));
     log.truncate_to(Offset(12));
-    log.append_as_leader(&batch_of(2), LeaderEpoch(5), NOW).expect("goes on");
+    log.append_as_leader(&batch_of(2), LeaderEpoch(5), NOW)
+        .expect("goes on");
     settle(&mut log, &mut storage);
     let (log, reports) = open(&mut storage, &config);
     assert_eq!(reports, []);
@@ -171,10 +216,16 @@ fn a_chunk_truncated_between_two_batches_is_reported() {
     let config = LogConfig::default();
     let mut storage = filled(&config);
     let chunk = storage.chunks(ID).pop().expect("there are chunks");
-    let (_, first) = batch::batches(&chunk.bytes).next().expect("a batch").expect("whole");
+    let (_, first) = batch::batches(&chunk.bytes)
+        .next()
+        .expect("a batch")
+        .expect("whole");
     storage.corrupt_chunk(ID, chunk.base, |bytes| bytes.truncate(first.end));
     let (log, reports) = open(&mut storage, &config);
-    assert_eq!(reports.iter().map(|report| report.end).collect::<Vec<_>>(), [Offset(9)]);
+    assert_eq!(
+        reports.iter().map(|report| report.end).collect::<Vec<_>>(),
+        [Offset(9)]
+    );
     assert_eq!(reads_whole(&log, &mut storage), Offset(9));
     assert_eq!(open(&mut storage, &config).1, [], "the end is sealed again");
 }
@@ -185,25 +236,43 @@ fn a_missing_chunk_truncates_the_metadata_log_at_the_gap() {
     let mut storage = filled(&config);
     let mut far = BytesMut::from(batch_of(1).as_ref());
     batch::set_base_offset(&mut far, Offset(40));
-    let chunks = vec![Chunk { base: Offset(40), bytes: far.freeze() }];
+    let chunks = vec![Chunk {
+        base: Offset(40),
+        bytes: far.freeze(),
+    }];
     assert_eq!(
-        storage.execute(IoOp::Append { log: ID, chunks, rows: Vec::new(), flush: false, claim: Claim::None }),
+        storage.execute(IoOp::Append {
+            log: ID,
+            chunks,
+            rows: Vec::new(),
+            flush: false,
+            claim: Claim::None
+        }),
         IoResult::Done
     );
     let (log, reports) = open(&mut storage, &config);
     assert!(matches!(&reports[..], [one] if one.reason == CutReason::Gap { found: Offset(40) }));
     assert_eq!(reports[0].end, Offset(15));
     assert_eq!(reads_whole(&log, &mut storage), Offset(15));
-    assert!(storage.chunks(ID).iter().all(|chunk| chunk.base < Offset(15)));
+    assert!(
+        storage
+            .chunks(ID)
+            .iter()
+            .all(|chunk| chunk.base < Offset(15))
+    );
 }
 
 #[test]
 fn opening_a_log_reads_only_the_last_segment() {
-    let config = LogConfig { segment_bytes: 700, ..LogConfig::default() };
+    let config = LogConfig {
+        segment_bytes: 700,
+        ..LogConfig::default()
+    };
     let mut storage = FaultyStorage::default();
     let (mut log, _) = open(&mut storage, &config);
     for _ in 0..50 {
-        log.append_as_leader(&batch_of(2), LeaderEpoch(1), NOW).expect("appends");
+        log.append_as_leader(&batch_of(2), LeaderEpoch(1), NOW)
+            .expect("appends");
         settle(&mut log, &mut storage);
     }
     assert!(log.segments().len() > 5);
@@ -211,44 +280,71 @@ fn opening_a_log_reads_only_the_last_segment() {
     assert!(found.tail.len() < 10);
     let (again, reports) = open(&mut storage, &config);
     assert_eq!(reports, []);
-    let sums = |log: &PartitionLog| log.segments().iter().map(|s| (s.base, s.facts)).collect::<Vec<_>>();
+    let sums = |log: &PartitionLog| {
+        log.segments()
+            .iter()
+            .map(|s| (s.base, s.facts))
+            .collect::<Vec<_>>()
+    };
     assert_eq!(sums(&again), sums(&log));
     assert_eq!(reads_whole(&again, &mut storage), Offset(100));
 }
 
 #[test]
 fn a_segment_whose_batches_were_not_written_has_only_the_epochs_of_existing_batches() {
-    let config = LogConfig { segment_bytes: 700, ..LogConfig::default() };
+    let config = LogConfig {
+        segment_bytes: 700,
+        ..LogConfig::default()
+    };
     let mut storage = FaultyStorage::default();
     let (mut log, _) = open(&mut storage, &config);
-    log.append_as_leader(&batch_of(2), LeaderEpoch(0), NOW).expect("appends");
+    log.append_as_leader(&batch_of(2), LeaderEpoch(0), NOW)
+        .expect("appends");
     settle(&mut log, &mut storage);
     // Batches of a later epoch fill this segment and the next ones in a single write, which is interrupted.
     while log.segments().len() < 4 {
-        log.append_as_leader(&batch_of(2), LeaderEpoch(2), NOW).expect("appends");
+        log.append_as_leader(&batch_of(2), LeaderEpoch(2), NOW)
+            .expect("appends");
     }
-    let [op] = &log.take_io()[..] else { panic!("one write") };
+    let [op] = &log.take_io()[..] else {
+        panic!("one write")
+    };
     let mut ends = BTreeSet::new();
     for seed in 0..200 {
         let mut storage = storage.clone();
         storage.tear(op.clone(), &mut Rng::new(seed));
         let (log, _) = open(&mut storage, &config);
         let end = reads_whole(&log, &mut storage);
-        assert!(end >= Offset(2), "seed {seed}: what was there before is gone from {end} on");
+        assert!(
+            end >= Offset(2),
+            "seed {seed}: what was there before is gone from {end} on"
+        );
         ends.insert(end);
-        let expected = if end == Offset(2) { LeaderEpoch(0) } else { LeaderEpoch(2) };
-        assert_eq!(log.latest_epoch(), Some(expected), "seed {seed}: it ends at {end}");
+        let expected = if end == Offset(2) {
+            LeaderEpoch(0)
+        } else {
+            LeaderEpoch(2)
+        };
+        assert_eq!(
+            log.latest_epoch(),
+            Some(expected),
+            "seed {seed}: it ends at {end}"
+        );
     }
     assert!(ends.len() > 2, "{ends:?}");
 }
 
 #[test]
 fn an_unreadable_row_is_reported_and_no_record_is_lost() {
-    let config = LogConfig { segment_bytes: 700, ..LogConfig::default() };
+    let config = LogConfig {
+        segment_bytes: 700,
+        ..LogConfig::default()
+    };
     let mut storage = FaultyStorage::default();
     let (mut log, _) = open(&mut storage, &config);
     for _ in 0..20 {
-        log.append_as_leader(&batch_of(2), LeaderEpoch(1), NOW).expect("appends");
+        log.append_as_leader(&batch_of(2), LeaderEpoch(1), NOW)
+            .expect("appends");
         settle(&mut log, &mut storage);
     }
     let mut found = storage.recovered().logs.remove(&ID).expect("there");
@@ -260,15 +356,23 @@ fn an_unreadable_row_is_reported_and_no_record_is_lost() {
 }
 
 #[test]
-fn after_a_failed_write_unacknowledged_records_are_dropped_and_appends_refused_until_storage_is_truncated() {
+fn after_a_failed_write_unacknowledged_records_are_dropped_and_appends_refused_until_storage_is_truncated()
+ {
     let config = LogConfig::default();
     let mut storage = filled(&config);
     let (mut log, _) = open(&mut storage, &config);
     storage.fail_writes(Some(tabmq::log::io::IoError::QuotaExceeded));
-    log.append_as_leader(&batch_of(1), LeaderEpoch(9), NOW).expect("memory takes it");
-    assert_eq!((log.log_end_offset(), log.durable_end_offset()), (Offset(16), Offset(15)));
+    log.append_as_leader(&batch_of(1), LeaderEpoch(9), NOW)
+        .expect("memory takes it");
+    assert_eq!(
+        (log.log_end_offset(), log.durable_end_offset()),
+        (Offset(16), Offset(15))
+    );
     settle(&mut log, &mut storage);
-    assert_eq!((log.log_end_offset(), log.durable_end_offset()), (Offset(15), Offset(15)));
+    assert_eq!(
+        (log.log_end_offset(), log.durable_end_offset()),
+        (Offset(15), Offset(15))
+    );
     assert_eq!(log.latest_epoch(), Some(LeaderEpoch(4)));
     let refused = log.append_as_leader(&batch_of(1), LeaderEpoch(9), NOW);
     assert_eq!(refused, Err(AppendError::StorageFailed));
@@ -280,64 +384,120 @@ fn after_a_failed_write_unacknowledged_records_are_dropped_and_appends_refused_u
     log.retry_storage();
     settle(&mut log, &mut storage);
     assert!(!log.storage_failed());
-    let info = log.append_as_leader(&batch_of(1), LeaderEpoch(9), NOW).expect("goes on");
+    let info = log
+        .append_as_leader(&batch_of(1), LeaderEpoch(9), NOW)
+        .expect("goes on");
     assert_eq!(info.first_offset, Offset(15));
 }
 
 #[test]
 fn a_segment_is_rolled_by_its_size_and_by_the_timestamps_of_its_records() {
     let size = batch_of(2).len() as u64;
-    let config =
-        LogConfig { segment_bytes: 3 * size, segment_ms: Duration::from_secs(60), ..LogConfig::default() };
+    let config = LogConfig {
+        segment_bytes: 3 * size,
+        segment_ms: Duration::from_secs(60),
+        ..LogConfig::default()
+    };
     let mut storage = FaultyStorage::default();
     let (mut log, _) = open(&mut storage, &config);
-    let mut append =
-        |records: Bytes| log.append_as_leader(&records, LeaderEpoch(1), NOW).map(|info| info.rolled);
+    let mut append = |records: Bytes| {
+        log.append_as_leader(&records, LeaderEpoch(1), NOW)
+            .map(|info| info.rolled)
+    };
     assert_eq!(
-        (0..3).map(|_| append(batch_of(2))).collect::<Result<Vec<_>, _>>(),
+        (0..3)
+            .map(|_| append(batch_of(2)))
+            .collect::<Result<Vec<_>, _>>(),
         Ok(vec![None, None, None])
     );
-    assert_eq!(append(batch_of(2)), Ok(Some(Offset(6))), "a fourth does not fit");
+    assert_eq!(
+        append(batch_of(2)),
+        Ok(Some(Offset(6))),
+        "a fourth does not fit"
+    );
     let mut later = BatchBuilder::new(BatchOptions::default());
     later.push(NOW.as_timestamp() + 60_000, None, None, &[]);
-    assert_eq!(append(later.build()), Ok(None), "not yet older than segment.ms");
+    assert_eq!(
+        append(later.build()),
+        Ok(None),
+        "not yet older than segment.ms"
+    );
     let mut later = BatchBuilder::new(BatchOptions::default());
     later.push(NOW.as_timestamp() + 60_001, None, None, &[]);
-    assert_eq!(append(later.build()), Ok(Some(Offset(9))), "the broker's clock did not move");
-    assert!(matches!(append(batch_of(200)), Err(AppendError::RecordListTooLarge { .. })));
+    assert_eq!(
+        append(later.build()),
+        Ok(Some(Offset(9))),
+        "the broker's clock did not move"
+    );
+    assert!(matches!(
+        append(batch_of(200)),
+        Err(AppendError::RecordListTooLarge { .. })
+    ));
 }
 
 #[test]
 fn a_leader_refuses_invalid_batches_as_a_whole() {
-    let config = LogConfig { max_message_bytes: 200, ..LogConfig::default() };
+    let config = LogConfig {
+        max_message_bytes: 200,
+        ..LogConfig::default()
+    };
     let mut storage = FaultyStorage::default();
     let (mut log, _) = open(&mut storage, &config);
     let mut append = |records: &Bytes| log.append_as_leader(records, LeaderEpoch(1), NOW);
     assert_eq!(append(&Bytes::new()), Err(AppendError::NoBatches));
     let large = batch_of(50);
-    assert_eq!(append(&large), Err(AppendError::RecordTooLarge { size: large.len(), max: 200 }));
+    assert_eq!(
+        append(&large),
+        Err(AppendError::RecordTooLarge {
+            size: large.len(),
+            max: 200
+        })
+    );
     let mut two = BytesMut::from(batch_of(1).as_ref());
     two.extend_from_slice(&large);
     assert!(append(&two.freeze()).is_err());
     let mut torn = batch_of(1).to_vec();
     torn[65] ^= 1;
-    assert!(matches!(append(&torn.into()), Err(AppendError::CorruptBatch(BatchError::Crc { .. }))));
+    assert!(matches!(
+        append(&torn.into()),
+        Err(AppendError::CorruptBatch(BatchError::Crc { .. }))
+    ));
     assert_eq!(log.log_end_offset(), Offset(0));
-    log.append_as_leader(&batch_of(1), LeaderEpoch(3), NOW).expect("appends");
+    log.append_as_leader(&batch_of(1), LeaderEpoch(3), NOW)
+        .expect("appends");
     let old = log.append_as_leader(&batch_of(1), LeaderEpoch(2), NOW);
-    assert_eq!(old, Err(AppendError::EpochWentBack { latest: LeaderEpoch(3), got: LeaderEpoch(2) }));
+    assert_eq!(
+        old,
+        Err(AppendError::EpochWentBack {
+            latest: LeaderEpoch(3),
+            got: LeaderEpoch(2)
+        })
+    );
     let gap = log.append_as_follower(&batch_of(1), NOW);
-    assert_eq!(gap, Err(AppendError::OffsetsNotContiguous { expected: Offset(1), got: Offset(0) }));
+    assert_eq!(
+        gap,
+        Err(AppendError::OffsetsNotContiguous {
+            expected: Offset(1),
+            got: Offset(0)
+        })
+    );
 }
 
 #[test]
 fn a_producers_state_expires_even_if_nothing_is_written() {
-    let config = LogConfig { producer_id_expiration: Duration::from_secs(60), ..LogConfig::default() };
+    let config = LogConfig {
+        producer_id_expiration: Duration::from_secs(60),
+        ..LogConfig::default()
+    };
     let (mut log, _) = open(&mut FaultyStorage::default(), &config);
     let producer = Some((ProducerId(7), ProducerEpoch(0), 0));
-    let mut batch = BatchBuilder::new(BatchOptions { producer, ..BatchOptions::default() });
+    let mut batch = BatchBuilder::new(BatchOptions {
+        producer,
+        ..BatchOptions::default()
+    });
     batch.push(NOW.as_timestamp(), None, Some(b"value"), &[]);
-    log.append_as_leader(&batch.build(), LeaderEpoch(1), NOW).expect("appends");
+    log.append_as_leader(&batch.build(), LeaderEpoch(1), NOW)
+        .expect("appends");
     log.expire_producers(NOW + Duration::from_secs(59));
     assert_eq!(log.producers().iter().count(), 1);
     log.expire_producers(NOW + Duration::from_secs(60));
@@ -351,44 +511,71 @@ fn a_log_is_overdue_for_compaction_by_the_oldest_first_record_of_a_segment() {
         max_lag: Some(Duration::from_secs(60)),
         delete_retention: Duration::ZERO,
     };
-    let config = LogConfig { segment_bytes: 100, compaction: Some(rules), ..LogConfig::default() };
+    let config = LogConfig {
+        segment_bytes: 100,
+        compaction: Some(rules),
+        ..LogConfig::default()
+    };
     let mut storage = FaultyStorage::default();
     let (mut log, _) = open(&mut storage, &config);
     // The timestamp of the second segment is the oldest.
     for age in [10_000, 50_000, 0] {
         let mut batch = BatchBuilder::new(BatchOptions::default());
         batch.push(NOW.as_timestamp() - age, Some(b"key"), Some(b"value"), &[]);
-        log.append_as_leader(&batch.build(), LeaderEpoch(1), NOW).expect("appends");
+        log.append_as_leader(&batch.build(), LeaderEpoch(1), NOW)
+            .expect("appends");
     }
     settle(&mut log, &mut storage);
-    let overdue = |after: u64| log.dirt(NOW + Duration::from_secs(after), Offset(3)).unwrap().overdue;
+    let overdue = |after: u64| {
+        log.dirt(NOW + Duration::from_secs(after), Offset(3))
+            .unwrap()
+            .overdue
+    };
     assert!(!overdue(9) && overdue(11));
 }
 
 /// A log whose segments have one chunk each, with two batches of two records, and are only in storage.
 fn closed_segments() -> (LogConfig, FaultyStorage) {
     let size = batch_of(2).len() as u64;
-    let config = LogConfig { segment_bytes: 2 * size, tail_bytes: 0, ..LogConfig::default() };
+    let config = LogConfig {
+        segment_bytes: 2 * size,
+        tail_bytes: 0,
+        ..LogConfig::default()
+    };
     let mut storage = FaultyStorage::default();
     let (mut log, _) = open(&mut storage, &config);
     for _ in 0..5 {
         for _ in 0..2 {
-            log.append_as_leader(&batch_of(2), LeaderEpoch(1), NOW).expect("appends");
+            log.append_as_leader(&batch_of(2), LeaderEpoch(1), NOW)
+                .expect("appends");
         }
         settle(&mut log, &mut storage);
     }
-    assert_eq!(storage.chunks(ID).iter().map(|chunk| chunk.base.0).collect::<Vec<_>>(), [0, 4, 8, 12, 16]);
+    assert_eq!(
+        storage
+            .chunks(ID)
+            .iter()
+            .map(|chunk| chunk.base.0)
+            .collect::<Vec<_>>(),
+        [0, 4, 8, 12, 16]
+    );
     (config, storage)
 }
 
 fn refused(at: i64, next: i64) -> Result<(i64, usize), Damaged> {
-    Err(Damaged { at: Offset(at), next: Some(Offset(next)) })
+    Err(Damaged {
+        at: Offset(at),
+        next: Some(Offset(next)),
+    })
 }
 
 fn fetch(log: &PartitionLog, storage: &FaultyStorage, at: i64) -> Result<(i64, usize), Damaged> {
     let chunks = storage.read(ID, Offset(at), 1000);
     let bytes = log.supply(&chunks, Offset(at), log.log_end_offset(), 1000, true)?;
-    let (header, _) = batch::batches(&bytes).next().expect("at least one").expect("whole");
+    let (header, _) = batch::batches(&bytes)
+        .next()
+        .expect("at least one")
+        .expect("whole");
     Ok((header.base_offset.0, bytes.len() / batch_of(2).len()))
 }
 
@@ -410,9 +597,16 @@ fn reads_of_records_missing_from_a_closed_segment_are_refused_and_not_skipped() 
     for at in 4..8 {
         assert_eq!(fetch(&log, &storage, at), refused(at, 8));
     }
-    assert!(matches!(fetch(&log, &storage, 8), Ok((8, _))), "what lies behind can be read");
+    assert!(
+        matches!(fetch(&log, &storage, 8), Ok((8, _))),
+        "what lies behind can be read"
+    );
     storage.execute(gone(0, 16));
-    assert_eq!(fetch(&log, &storage, 0), refused(0, 16), "only the end is there");
+    assert_eq!(
+        fetch(&log, &storage, 0),
+        refused(0, 16),
+        "only the end is there"
+    );
 }
 
 #[test]
@@ -445,6 +639,14 @@ fn an_empty_chunk_is_reported() {
     storage.corrupt_chunk(ID, Offset(6), Vec::clear);
     let (log, reports) = open(&mut storage, &config);
     let reason = CutReason::CorruptBatch(BatchError::CutShort);
-    assert_eq!(reports, [RecoveryReport { log: ID, end: Offset(6), bytes_cut: 0, reason }]);
+    assert_eq!(
+        reports,
+        [RecoveryReport {
+            log: ID,
+            end: Offset(6),
+            bytes_cut: 0,
+            reason
+        }]
+    );
     assert_eq!(reads_whole(&log, &mut storage), Offset(6));
 }

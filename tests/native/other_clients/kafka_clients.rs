@@ -23,7 +23,11 @@ const CONFIGS: &[(&str, &str)] = &[
 /// What a program prints.
 fn run(program: &str, arguments: &[&str]) -> String {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/unix/kafka-tools.sh");
-    let output = Command::new(script).arg(program).args(arguments).output().expect("the script runs");
+    let output = Command::new(script)
+        .arg(program)
+        .args(arguments)
+        .output()
+        .expect("the script runs");
     let printed = String::from_utf8(output.stdout).expect("it prints text");
     assert!(
         output.status.success() && printed.trim() != "SKIPPED",
@@ -35,9 +39,17 @@ fn run(program: &str, arguments: &[&str]) -> String {
 
 fn same_as_with_kafka(program: &str, arguments: &[&str], expected: &str) {
     let builder = TcpCluster::builder().brokers(3);
-    let cluster =
-        CONFIGS.iter().fold(builder, |builder, (name, value)| builder.config(*name, value)).start().unwrap();
-    let printed = run(program, &[&[cluster.bootstrap_servers().as_str()], arguments].concat());
+    let cluster = CONFIGS
+        .iter()
+        .fold(builder, |builder, (name, value)| {
+            builder.config(*name, value)
+        })
+        .start()
+        .unwrap();
+    let printed = run(
+        program,
+        &[&[cluster.bootstrap_servers().as_str()], arguments].concat(),
+    );
     let mut differences = String::new();
     let (mut found, mut wanted) = (printed.lines(), expected.lines());
     loop {
@@ -59,7 +71,11 @@ fn same_as_with_kafka(program: &str, arguments: &[&str], expected: &str) {
 #[test]
 #[ignore = "needs Java: make test-more"]
 fn groups_of_the_new_protocol_are_the_same() {
-    same_as_with_kafka("Groups.java", &[], include_str!("../../clients/kafka/java/Groups.txt"));
+    same_as_with_kafka(
+        "Groups.java",
+        &[],
+        include_str!("../../clients/kafka/java/Groups.txt"),
+    );
 }
 
 #[test]
@@ -75,16 +91,30 @@ fn transactions_are_the_same() {
 #[test]
 #[ignore = "needs Java: make test-more"]
 fn share_groups_are_the_same() {
-    same_as_with_kafka("Shares.java", &[], include_str!("../../clients/kafka/java/Shares.txt"));
+    same_as_with_kafka(
+        "Shares.java",
+        &[],
+        include_str!("../../clients/kafka/java/Shares.txt"),
+    );
 }
 
 #[test]
 #[ignore = "needs brokers of Kafka's: KAFKA=host:port"]
 fn kafkas_own_brokers_write_the_files() {
     let bootstrap = std::env::var("KAFKA").expect("KAFKA=host:port");
-    for (program, arguments) in [("Groups", &[][..]), ("Shares", &[][..]), ("Transactions", &["2", "0"])] {
-        let printed = run(&format!("{program}.java"), &[&[bootstrap.as_str()], arguments].concat());
-        let path = format!("{}/tests/clients/kafka/java/{program}.txt", env!("CARGO_MANIFEST_DIR"));
+    for (program, arguments) in [
+        ("Groups", &[][..]),
+        ("Shares", &[][..]),
+        ("Transactions", &["2", "0"]),
+    ] {
+        let printed = run(
+            &format!("{program}.java"),
+            &[&[bootstrap.as_str()], arguments].concat(),
+        );
+        let path = format!(
+            "{}/tests/clients/kafka/java/{program}.txt",
+            env!("CARGO_MANIFEST_DIR")
+        );
         std::fs::write(path, printed).expect("the file is written");
     }
 }

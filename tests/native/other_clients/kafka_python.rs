@@ -8,7 +8,10 @@ use tabmq::{Profile, TcpCluster};
 fn run(script: &str, bootstrap: &str) -> String {
     let root = env!("CARGO_MANIFEST_DIR");
     let output = Command::new(format!("{root}/scripts/unix/kafka-python.sh"))
-        .args([&format!("{root}/tests/clients/kafka/python/{script}"), bootstrap])
+        .args([
+            &format!("{root}/tests/clients/kafka/python/{script}"),
+            bootstrap,
+        ])
         .output()
         .expect("the script runs");
     let printed = String::from_utf8_lossy(&output.stdout).into_owned();
@@ -24,8 +27,11 @@ fn run(script: &str, bootstrap: &str) -> String {
 #[ignore = "needs Python: make test-more"]
 fn kafka_pythons_producer_consumer_group_and_admin_work() {
     let builder = TcpCluster::builder().brokers(3).profile(Profile::Lab);
-    let cluster =
-        builder.config("min.insync.replicas", 2).config("default.replication.factor", 3).start().unwrap();
+    let cluster = builder
+        .config("min.insync.replicas", 2)
+        .config("default.replication.factor", 3)
+        .start()
+        .unwrap();
     let printed = run("clients.py", &cluster.bootstrap_servers());
     let expected = "topics ['orders']\n\
                     produced 2000\n\

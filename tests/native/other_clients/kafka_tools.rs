@@ -13,13 +13,19 @@ const SESSION: &str = include_str!("../../clients/kafka/java/session.txt");
 /// Kafka's scripts and the classes that they run.
 const TOOLS: &[(&str, &str)] = &[
     ("kafka-configs", "ConfigCommand"),
-    ("kafka-consumer-groups", "consumer.group.ConsumerGroupCommand"),
+    (
+        "kafka-consumer-groups",
+        "consumer.group.ConsumerGroupCommand",
+    ),
     ("kafka-features", "FeatureCommand"),
     ("kafka-get-offsets", "GetOffsetShell"),
     ("kafka-leader-election", "LeaderElectionCommand"),
     ("kafka-log-dirs", "LogDirsCommand"),
     ("kafka-metadata-quorum", "MetadataQuorumCommand"),
-    ("kafka-reassign-partitions", "reassign.ReassignPartitionsCommand"),
+    (
+        "kafka-reassign-partitions",
+        "reassign.ReassignPartitionsCommand",
+    ),
     ("kafka-topics", "TopicCommand"),
 ];
 
@@ -38,8 +44,14 @@ impl Tools {
             .spawn()
             .expect("the script runs");
         let output = BufReader::new(java.stdout.take().expect("it is piped"));
-        let mut tools = Tools { java, output, bootstrap: bootstrap.to_owned() };
-        tools.run_once("kafka-topics --list").expect("Kafka's tools need a JDK and Maven");
+        let mut tools = Tools {
+            java,
+            output,
+            bootstrap: bootstrap.to_owned(),
+        };
+        tools
+            .run_once("kafka-topics --list")
+            .expect("Kafka's tools need a JDK and Maven");
         tools
     }
 
@@ -56,19 +68,36 @@ impl Tools {
     /// The output of a command. `None` if there are no tools.
     fn run_once(&mut self, command: &str) -> Option<String> {
         let (tool, arguments) = command.split_once(' ').expect("a tool and its arguments");
-        let (_, class) = TOOLS.iter().find(|(name, _)| *name == tool).unwrap_or_else(|| panic!("{tool}?"));
+        let (_, class) = TOOLS
+            .iter()
+            .find(|(name, _)| *name == tool)
+            .unwrap_or_else(|| panic!("{tool}?"));
         let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/clients/kafka/java/");
-        let words = ["--bootstrap-server", &self.bootstrap].into_iter().chain(arguments.split(' '));
+        let words = ["--bootstrap-server", &self.bootstrap]
+            .into_iter()
+            .chain(arguments.split(' '));
         let words: Vec<String> = words
-            .map(|word| if word.ends_with(".json") { format!("{dir}{word}") } else { word.to_owned() })
+            .map(|word| {
+                if word.ends_with(".json") {
+                    format!("{dir}{word}")
+                } else {
+                    word.to_owned()
+                }
+            })
             .collect();
         let stdin = self.java.stdin.as_mut().expect("it is piped");
         // Fails if the process has ended, which the read below reports.
-        let _ = writeln!(stdin, "org.apache.kafka.tools.{class}\t{}", words.join("\t"));
+        let _ = writeln!(
+            stdin,
+            "org.apache.kafka.tools.{class}\t{}",
+            words.join("\t")
+        );
         let mut printed = String::new();
         loop {
             let mut line = String::new();
-            self.output.read_line(&mut line).expect("what it prints is text");
+            self.output
+                .read_line(&mut line)
+                .expect("what it prints is text");
             if let Some(code) = line.strip_prefix("EXIT ") {
                 if code.trim() != "0" {
                     printed.push_str(&format!("(exit code {})\n", code.trim()));
@@ -78,7 +107,10 @@ impl Tools {
             if line == "SKIPPED\n" {
                 return None;
             }
-            assert!(!line.is_empty(), "{command}: the tools have ended after\n{printed}");
+            assert!(
+                !line.is_empty(),
+                "{command}: the tools have ended after\n{printed}"
+            );
             printed.push_str(&line);
         }
     }
@@ -94,7 +126,11 @@ impl Drop for Tools {
 /// Replaces what differs between clusters and runs: ids, folders, addresses, and the lines of stack traces.
 fn same_everywhere(printed: &str, bootstrap: &str) -> String {
     let mut text = printed.replace(bootstrap, "BOOTSTRAP");
-    for (before, after, name) in [("TopicId: ", "\t", "ID"), ("Epoch: ", "\n", "N"), ("\"/", "\"", "DIR")] {
+    for (before, after, name) in [
+        ("TopicId: ", "\t", "ID"),
+        ("Epoch: ", "\n", "N"),
+        ("\"/", "\"", "DIR"),
+    ] {
         let mut done = String::new();
         while let Some(at) = text.find(before) {
             let rest = text.split_off(at + before.len());
@@ -106,18 +142,27 @@ fn same_everywhere(printed: &str, bootstrap: &str) -> String {
     }
     let lines = text.lines().filter(|line| !line.starts_with("\tat "));
     // Removes trailing blanks, which editors would remove from the session file.
-    lines.map(|line| line.trim_end().to_owned() + "\n").collect()
+    lines
+        .map(|line| line.trim_end().to_owned() + "\n")
+        .collect()
 }
 
 /// The commands and their expected output.
 fn session() -> impl Iterator<Item = (&'static str, &'static str)> {
-    SESSION.split("\n$ ").skip(1).map(|part| part.split_once('\n').expect("a command and what it prints"))
+    SESSION
+        .split("\n$ ")
+        .skip(1)
+        .map(|part| part.split_once('\n').expect("a command and what it prints"))
 }
 
 #[test]
 #[ignore = "needs Java: make test-more"]
 fn kafkas_tools_print_the_same_as_for_kafka() {
-    let cluster = TcpCluster::builder().brokers(3).config("offsets.topic.num.partitions", 4).start().unwrap();
+    let cluster = TcpCluster::builder()
+        .brokers(3)
+        .config("offsets.topic.num.partitions", 4)
+        .start()
+        .unwrap();
     let mut tools = Tools::start(&cluster.bootstrap_servers());
     let mut differences = String::new();
     for (command, expected) in session() {

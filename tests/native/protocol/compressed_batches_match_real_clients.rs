@@ -8,13 +8,18 @@ use tabmq::types::Compression;
 const T: i64 = 1_700_000_000_000;
 
 fn hex(text: &str) -> Bytes {
-    (0..text.len() / 2).map(|at| u8::from_str_radix(&text[2 * at..2 * at + 2], 16).unwrap()).collect()
+    (0..text.len() / 2)
+        .map(|at| u8::from_str_radix(&text[2 * at..2 * at + 2], 16).unwrap())
+        .collect()
 }
 
 /// Name (client-codec-size) and bytes.
 fn vectors() -> Vec<(&'static str, Bytes)> {
     let lines = include_str!("../../vectors/batches-compressed.txt").lines();
-    lines.map(|line| line.split_once(' ').unwrap()).map(|(name, text)| (name, hex(text))).collect()
+    lines
+        .map(|line| line.split_once(' ').unwrap())
+        .map(|(name, text)| (name, hex(text)))
+        .collect()
 }
 
 /// The records that compressed.py gave to each client.
@@ -39,7 +44,9 @@ fn every_clients_batches_are_decoded_with_every_codec() {
         check_records(&batch).unwrap();
         let text = |bytes: Option<Bytes>| String::from_utf8(bytes.unwrap().to_vec()).unwrap();
         let records = decode_records(&batch).unwrap().into_iter();
-        let found: Vec<_> = records.map(|r| (r.timestamp, text(r.key), text(r.value))).collect();
+        let found: Vec<_> = records
+            .map(|r| (r.timestamp, text(r.key), text(r.value)))
+            .collect();
         assert_eq!(found, expected(name.ends_with("large")), "{name}");
     }
 }
@@ -47,8 +54,11 @@ fn every_clients_batches_are_decoded_with_every_codec() {
 #[test]
 fn recompressed_batches_are_equal_whichever_client_made_them() {
     let plain = |wanted: &str| {
-        let all = vectors().into_iter().filter(|(name, _)| name.ends_with(wanted));
-        all.map(|(_, batch)| recompress(&batch, Compression::None).unwrap().slice(61..)).collect::<Vec<_>>()
+        let all = vectors()
+            .into_iter()
+            .filter(|(name, _)| name.ends_with(wanted));
+        all.map(|(_, batch)| recompress(&batch, Compression::None).unwrap().slice(61..))
+            .collect::<Vec<_>>()
     };
     for size in ["small", "large"] {
         let bodies = plain(size);
@@ -58,7 +68,9 @@ fn recompressed_batches_are_equal_whichever_client_made_them() {
 
 #[test]
 fn a_changed_byte_gives_an_error_or_other_records_and_never_a_panic() {
-    let small = vectors().into_iter().filter(|(name, _)| name.ends_with("small"));
+    let small = vectors()
+        .into_iter()
+        .filter(|(name, _)| name.ends_with("small"));
     for (name, batch) in small {
         for at in 61..batch.len() {
             // Corrects the checksum, so that the decompressors get the changed bytes.

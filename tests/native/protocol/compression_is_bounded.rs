@@ -10,11 +10,17 @@ use tabmq::protocol::compression::{DECOMPRESSED_BYTES_MAX, compress, decompress}
 use tabmq::protocol::records::{BatchBuilder, BatchOptions, check_records, decode_records};
 use tabmq::types::Compression;
 
-const CODECS: [Compression; 4] =
-    [Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd];
+const CODECS: [Compression; 4] = [
+    Compression::Gzip,
+    Compression::Snappy,
+    Compression::Lz4,
+    Compression::Zstd,
+];
 
 fn too_large() -> Result<Vec<u8>, BatchError> {
-    Err(BatchError::Records("the records are larger than 64 MiB decompressed"))
+    Err(BatchError::Records(
+        "the records are larger than 64 MiB decompressed",
+    ))
 }
 
 /// Repetitive and random pieces: 0 to 200 kB.
@@ -79,7 +85,9 @@ proptest! {
 
 #[test]
 fn data_cut_anywhere_is_an_error() {
-    let text: Vec<u8> = (0..3000).flat_map(|n: i32| format!("{} {}; ", n * n, n % 7).into_bytes()).collect();
+    let text: Vec<u8> = (0..3000)
+        .flat_map(|n: i32| format!("{} {}; ", n * n, n % 7).into_bytes())
+        .collect();
     for codec in CODECS {
         let compressed = compress(codec, &text).unwrap();
         assert!(compressed.len() < text.len());
@@ -89,7 +97,10 @@ fn data_cut_anywhere_is_an_error() {
                 // A snappy stream has no count of its blocks, so a cut between blocks is found only by the batch's
                 // record count.
                 Ok(bytes) => {
-                    assert!(codec == Compression::Snappy && text.starts_with(&bytes), "{codec} {at}")
+                    assert!(
+                        codec == Compression::Snappy && text.starts_with(&bytes),
+                        "{codec} {at}"
+                    )
                 }
             }
         }
@@ -110,12 +121,24 @@ fn data_up_to_the_limit_is_accepted_and_a_byte_more_is_not() {
     let mut zeros = vec![0; DECOMPRESSED_BYTES_MAX];
     for codec in CODECS {
         let compressed = compress(codec, &zeros).unwrap();
-        assert!(compressed.len() < DECOMPRESSED_BYTES_MAX / 20, "{codec}: {}", compressed.len());
-        assert_eq!(decompress(codec, &compressed).map(|bytes| bytes.len()), Ok(zeros.len()), "{codec}");
+        assert!(
+            compressed.len() < DECOMPRESSED_BYTES_MAX / 20,
+            "{codec}: {}",
+            compressed.len()
+        );
+        assert_eq!(
+            decompress(codec, &compressed).map(|bytes| bytes.len()),
+            Ok(zeros.len()),
+            "{codec}"
+        );
     }
     zeros.push(0);
     for codec in CODECS {
-        assert_eq!(decompress(codec, &compress(codec, &zeros).unwrap()), too_large(), "{codec}");
+        assert_eq!(
+            decompress(codec, &compress(codec, &zeros).unwrap()),
+            too_large(),
+            "{codec}"
+        );
     }
 }
 
@@ -128,10 +151,22 @@ fn a_claimed_size_without_data_is_refused_at_once() {
     assert!(decompress(Compression::Snappy, &stream).is_err());
     assert!(decompress(Compression::Snappy, b"\x80\x80\x80\x10\0").is_err());
     // A block whose claimed length exceeds the address space.
-    assert!(decompress(Compression::Snappy, b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01\xff\xff\xff\xff").is_err());
+    assert!(
+        decompress(
+            Compression::Snappy,
+            b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01\xff\xff\xff\xff"
+        )
+        .is_err()
+    );
     // zstd: a window of 3.75 TiB; a content of 2^63 bytes in one segment.
     assert!(decompress(Compression::Zstd, b"\x28\xb5\x2f\xfd\0\xff\x01\0\0").is_err());
-    assert!(decompress(Compression::Zstd, b"\x28\xb5\x2f\xfd\xe0\0\0\0\0\0\0\0\x80\x01\0\0").is_err());
+    assert!(
+        decompress(
+            Compression::Zstd,
+            b"\x28\xb5\x2f\xfd\xe0\0\0\0\0\0\0\0\x80\x01\0\0"
+        )
+        .is_err()
+    );
 }
 
 /// A zstd frame that needs 32 bytes per MiB of output.
@@ -147,13 +182,22 @@ fn zstd_bomb(mebibytes: usize) -> Vec<u8> {
 
 #[test]
 fn decompression_bombs_stop_at_the_limit() {
-    assert_eq!(decompress(Compression::Zstd, &zstd_bomb(8)).unwrap().len(), 8 << 20);
-    assert_eq!(decompress(Compression::Zstd, &zstd_bomb(100_000)), too_large());
+    assert_eq!(
+        decompress(Compression::Zstd, &zstd_bomb(8)).unwrap().len(),
+        8 << 20
+    );
+    assert_eq!(
+        decompress(Compression::Zstd, &zstd_bomb(100_000)),
+        too_large()
+    );
     let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::best());
     for _ in 0..200 {
         encoder.write_all(&vec![0; 1 << 20]).unwrap();
     }
-    assert_eq!(decompress(Compression::Gzip, &encoder.finish().unwrap()), too_large());
+    assert_eq!(
+        decompress(Compression::Gzip, &encoder.finish().unwrap()),
+        too_large()
+    );
 }
 
 /// A batch with a valid checksum and the given bytes as records.
@@ -175,11 +219,25 @@ fn forged(codec: Compression, count: i32, records: &[u8]) -> Bytes {
 #[test]
 fn more_records_than_the_bytes_can_hold_are_refused_before_the_first_is_read() {
     let body = [12, 0, 0, 0, 1, 1, 0];
-    assert_eq!(decode_records(&forged(Compression::Zstd, 1, &body)).unwrap().len(), 1);
+    assert_eq!(
+        decode_records(&forged(Compression::Zstd, 1, &body))
+            .unwrap()
+            .len(),
+        1
+    );
     for codec in Compression::ALL {
-        let claimed = BatchError::Inconsistent("the batch claims more records than its bytes can hold");
-        assert_eq!(decode_records(&forged(codec, 2, &body)), Err(claimed.clone()), "{codec}");
-        assert_eq!(check_records(&forged(codec, i32::MAX, &body)), Err(claimed), "{codec}");
+        let claimed =
+            BatchError::Inconsistent("the batch claims more records than its bytes can hold");
+        assert_eq!(
+            decode_records(&forged(codec, 2, &body)),
+            Err(claimed.clone()),
+            "{codec}"
+        );
+        assert_eq!(
+            check_records(&forged(codec, i32::MAX, &body)),
+            Err(claimed),
+            "{codec}"
+        );
     }
 }
 
@@ -217,13 +275,20 @@ fn put_varint(to: &mut Vec<u8>, value: usize) {
 #[ignore = "for another program to read"]
 fn print_our_batches() {
     for codec in Compression::ALL {
-        let mut builder = BatchBuilder::new(BatchOptions { compression: codec, ..BatchOptions::default() });
+        let mut builder = BatchBuilder::new(BatchOptions {
+            compression: codec,
+            ..BatchOptions::default()
+        });
         for i in 0..200usize {
             let (key, value) = (format!("key-{i}"), format!("tabmq {} ", i * i).repeat(i));
             let time = 1_700_000_000_000 + i as i64;
             builder.push(time, Some(key.as_bytes()), Some(value.as_bytes()), &[]);
         }
-        let hex: String = builder.build().iter().map(|byte| format!("{byte:02x}")).collect();
+        let hex: String = builder
+            .build()
+            .iter()
+            .map(|byte| format!("{byte:02x}"))
+            .collect();
         println!("\n{codec} {hex}");
     }
 }

@@ -10,7 +10,9 @@ use tabmq::types::{Compression, LeaderEpoch, ProducerEpoch, ProducerId};
 const T: i64 = 1_700_000_000_000;
 
 fn hex(text: &str) -> Bytes {
-    (0..text.len() / 2).map(|at| u8::from_str_radix(&text[2 * at..2 * at + 2], 16).unwrap()).collect()
+    (0..text.len() / 2)
+        .map(|at| u8::from_str_radix(&text[2 * at..2 * at + 2], 16).unwrap())
+        .collect()
 }
 
 fn lines(text: &'static str) -> impl Iterator<Item = (&'static str, &'static str)> {
@@ -24,12 +26,18 @@ fn kafka_python() -> Vec<(&'static str, Bytes)> {
 }
 
 fn named(wanted: &str) -> Bytes {
-    kafka_python().into_iter().find(|(name, _)| *name == wanted).unwrap().1
+    kafka_python()
+        .into_iter()
+        .find(|(name, _)| *name == wanted)
+        .unwrap()
+        .1
 }
 
 /// Builds a batch with the same records and options.
 fn rebuild(header: &BatchHeader, records: &[Record]) -> Bytes {
-    let producer = header.producer_id.map(|id| (id, header.producer_epoch, header.base_sequence));
+    let producer = header
+        .producer_id
+        .map(|id| (id, header.producer_epoch, header.base_sequence));
     let mut builder = BatchBuilder::new(BatchOptions {
         compression: header.compression().unwrap(),
         producer,
@@ -38,7 +46,12 @@ fn rebuild(header: &BatchHeader, records: &[Record]) -> Bytes {
         leader_epoch: Some(header.partition_leader_epoch),
     });
     for r in records {
-        builder.push(r.timestamp, r.key.as_deref(), r.value.as_deref(), &r.headers);
+        builder.push(
+            r.timestamp,
+            r.key.as_deref(),
+            r.value.as_deref(),
+            &r.headers,
+        );
     }
     builder.build()
 }
@@ -49,7 +62,11 @@ fn uncompressed_batches_of_kafka_python_are_encoded_to_the_same_bytes() {
     for (name, bytes) in kafka_python() {
         let header = validate_batch(&bytes).unwrap();
         if header.compression() == Some(Compression::None) {
-            assert_eq!(rebuild(&header, &decode_records(&bytes).unwrap()), bytes, "{name}");
+            assert_eq!(
+                rebuild(&header, &decode_records(&bytes).unwrap()),
+                bytes,
+                "{name}"
+            );
             seen += 1;
         }
     }
@@ -73,8 +90,10 @@ fn gzipped_batches_hold_the_same_records_as_the_uncompressed_ones() {
 #[test]
 fn null_and_empty_values_differ_and_timestamps_may_decrease() {
     let records = decode_records(&named("plain")).unwrap();
-    let facts: Vec<_> =
-        records.iter().map(|r| (r.timestamp - T, r.key.as_deref(), r.value.as_deref())).collect();
+    let facts: Vec<_> = records
+        .iter()
+        .map(|r| (r.timestamp - T, r.key.as_deref(), r.value.as_deref()))
+        .collect();
     assert_eq!(
         facts,
         [
@@ -84,7 +103,10 @@ fn null_and_empty_values_differ_and_timestamps_may_decrease() {
             (1, Some(&b""[..]), Some(&b""[..])),
         ]
     );
-    assert_eq!(validate_batch(&named("plain")).unwrap().max_timestamp, T + 5);
+    assert_eq!(
+        validate_batch(&named("plain")).unwrap().max_timestamp,
+        T + 5
+    );
 }
 
 #[test]
@@ -106,16 +128,26 @@ fn headers_keep_their_order_null_values_and_utf8_names() {
 fn the_fields_of_an_idempotent_producer_are_decoded() {
     let header = validate_batch(&named("idempotent")).unwrap();
     assert_eq!(header.producer_id, Some(ProducerId(4711)));
-    assert_eq!((header.producer_epoch, header.base_sequence), (ProducerEpoch(3), 2_147_483_600));
+    assert_eq!(
+        (header.producer_epoch, header.base_sequence),
+        (ProducerEpoch(3), 2_147_483_600)
+    );
     assert_eq!(header.last_sequence(), 2_147_483_603);
     assert_eq!(header.partition_leader_epoch, LeaderEpoch(0));
-    assert!(validate_batch(&named("transactional-gzip")).unwrap().is_transactional());
+    assert!(
+        validate_batch(&named("transactional-gzip"))
+            .unwrap()
+            .is_transactional()
+    );
 }
 
 #[test]
 fn several_batches_in_a_row_are_split_correctly() {
     let all = kafka_python();
-    let run: Vec<u8> = all.iter().flat_map(|(_, bytes)| bytes.iter().copied()).collect();
+    let run: Vec<u8> = all
+        .iter()
+        .flat_map(|(_, bytes)| bytes.iter().copied())
+        .collect();
     let ranges: Vec<_> = batches(&run).map(|found| found.unwrap().1).collect();
     assert_eq!(ranges.len(), all.len());
     for ((name, bytes), range) in all.iter().zip(ranges) {
@@ -135,7 +167,10 @@ fn a_changed_byte_is_an_error_and_never_a_panic() {
                     changed[at] = value;
                     let result = decode_records(&Bytes::from(changed));
                     // The checksum does not cover base offset and leader epoch.
-                    assert!(result.is_err() || at < 8 || (12..16).contains(&at), "{name} {at} {value}");
+                    assert!(
+                        result.is_err() || at < 8 || (12..16).contains(&at),
+                        "{name} {at} {value}"
+                    );
                 }
             }
             assert!(decode_records(&bytes.slice(..at)).is_err());
@@ -147,16 +182,26 @@ fn a_changed_byte_is_an_error_and_never_a_panic() {
 fn batches_of_kafkajs_are_decoded() {
     for (name, text) in lines(include_str!("../../vectors/frames-kafkajs.txt")) {
         if let Request::Produce(request) = decode_request(hex(text).slice(4..)).unwrap().body {
-            let batch = request.topic_data[0].partition_data[0].records.clone().unwrap();
+            let batch = request.topic_data[0].partition_data[0]
+                .records
+                .clone()
+                .unwrap();
             let header = validate_batch(&batch).unwrap();
             let records = decode_records(&batch).unwrap();
             assert_eq!(records[0].timestamp, T, "{name}");
             match name {
                 "produce-7-gzip" => {
-                    assert_eq!((header.compression(), records.len()), (Some(Compression::Gzip), 50));
+                    assert_eq!(
+                        (header.compression(), records.len()),
+                        (Some(Compression::Gzip), 50)
+                    );
                 }
                 "produce-7" | "produce-7-idempotent" => {
-                    let names: Vec<_> = records[0].headers.iter().map(|(name, _)| name.as_str()).collect();
+                    let names: Vec<_> = records[0]
+                        .headers
+                        .iter()
+                        .map(|(name, _)| name.as_str())
+                        .collect();
                     assert_eq!(names, ["trace", "again", "again"]);
                     assert_eq!(records[1].key, None);
                     assert_eq!(records[2].value, None);
@@ -176,6 +221,10 @@ fn batches_of_kafkajs_are_decoded() {
 #[test]
 fn murmur2_equals_javas_for_keys_of_every_length_and_sign() {
     for (key, hash) in lines(include_str!("../../vectors/murmur2.txt")) {
-        assert_eq!(murmur2(&hex(key.trim_matches('-'))), hash.parse::<i32>().unwrap(), "{key}");
+        assert_eq!(
+            murmur2(&hex(key.trim_matches('-'))),
+            hash.parse::<i32>().unwrap(),
+            "{key}"
+        );
     }
 }

@@ -5,7 +5,8 @@ use proptest::collection::vec;
 use proptest::option::of;
 use proptest::prelude::*;
 use tabmq::protocol::batch::{
-    BATCH_HEADER_BYTES, batches, set_base_offset, set_leader_epoch, set_log_append_time, validate_batch,
+    BATCH_HEADER_BYTES, batches, set_base_offset, set_leader_epoch, set_log_append_time,
+    validate_batch,
 };
 use tabmq::protocol::records::{BatchBuilder, BatchOptions, Record, decode_records};
 use tabmq::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId};
@@ -33,7 +34,12 @@ fn records() -> impl Strategy<Value = Vec<Record>> {
 fn build(records: &[Record], options: BatchOptions) -> Bytes {
     let mut builder = BatchBuilder::new(options);
     for r in records {
-        builder.push(r.timestamp, r.key.as_deref(), r.value.as_deref(), &r.headers);
+        builder.push(
+            r.timestamp,
+            r.key.as_deref(),
+            r.value.as_deref(),
+            &r.headers,
+        );
     }
     assert_eq!(builder.record_count(), records.len());
     builder.build()
@@ -42,11 +48,14 @@ fn build(records: &[Record], options: BatchOptions) -> Bytes {
 fn options() -> impl Strategy<Value = BatchOptions> {
     let producer = (0..i64::MAX, 0..i16::MAX, 0..i32::MAX);
     let codec = prop::sample::select(&Compression::ALL);
-    (codec, of(producer), any::<bool>()).prop_map(|(compression, producer, transactional)| BatchOptions {
-        compression,
-        producer: producer.map(|(id, epoch, sequence)| (ProducerId(id), ProducerEpoch(epoch), sequence)),
-        transactional: transactional && producer.is_some(),
-        ..BatchOptions::default()
+    (codec, of(producer), any::<bool>()).prop_map(|(compression, producer, transactional)| {
+        BatchOptions {
+            compression,
+            producer: producer
+                .map(|(id, epoch, sequence)| (ProducerId(id), ProducerEpoch(epoch), sequence)),
+            transactional: transactional && producer.is_some(),
+            ..BatchOptions::default()
+        }
     })
 }
 
@@ -121,9 +130,18 @@ proptest! {
 
 #[test]
 fn the_largest_base_offset_is_decoded_without_a_panic() {
-    let record = Record { offset: Offset(0), timestamp: 0, key: None, value: None, headers: Vec::new() };
+    let record = Record {
+        offset: Offset(0),
+        timestamp: 0,
+        key: None,
+        value: None,
+        headers: Vec::new(),
+    };
     let mut batch = build(&[record.clone(), record], BatchOptions::default()).to_vec();
     set_base_offset(&mut batch, Offset(i64::MAX));
-    assert_eq!(validate_batch(&batch).unwrap().next_offset(), Offset(i64::MAX));
+    assert_eq!(
+        validate_batch(&batch).unwrap().next_offset(),
+        Offset(i64::MAX)
+    );
     assert_eq!(decode_records(&Bytes::from(batch)).unwrap().len(), 2);
 }

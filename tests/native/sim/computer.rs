@@ -15,14 +15,20 @@ const KNOWN_BUGS: [(HostBug, &str); 4] = [
 ];
 
 fn plans(seeds: RangeInclusive<u64>) -> impl Iterator<Item = FullPlan> {
-    seeds.map(FullPlan::draw).filter(|plan| !plan.computer.is_empty())
+    seeds
+        .map(FullPlan::draw)
+        .filter(|plan| !plan.computer.is_empty())
 }
 
 /// Returns the situations that the runs have reached.
 fn check(seeds: RangeInclusive<u64>) -> BTreeSet<&'static str> {
     let reached = plans(seeds).flat_map(|plan| {
         let (outcome, reached) = plan.run(false);
-        assert!(outcome.violation.is_none(), "{}", shrink_full(&plan, plan.numbers(), outcome));
+        assert!(
+            outcome.violation.is_none(),
+            "{}",
+            shrink_full(&plan, plan.numbers(), outcome)
+        );
         reached.into_keys()
     });
     reached.collect()
@@ -45,7 +51,10 @@ fn no_later_seed_is_harmed_by_the_computer() {
         "the date jumps back",
         "values are unreadable",
     ] {
-        assert!(reached.contains(situation), "no run has reached: {situation}");
+        assert!(
+            reached.contains(situation),
+            "no run has reached: {situation}"
+        );
     }
 }
 
@@ -55,16 +64,33 @@ fn known_bugs_of_hosts_are_found_and_shrunk_to_a_fault_of_the_computer() {
     for (bug, invariant) in KNOWN_BUGS {
         HostBug::switch_on(Some(bug));
         let mut runs = plans(1..=200).map(|plan| (plan.run(false).0, plan));
-        let found =
-            runs.find(|(outcome, _)| outcome.violation.as_ref().is_some_and(|it| it.invariant == invariant));
-        let (outcome, plan) = found.unwrap_or_else(|| panic!("{invariant} finds {bug:?} with no seed"));
+        let found = runs.find(|(outcome, _)| {
+            outcome
+                .violation
+                .as_ref()
+                .is_some_and(|it| it.invariant == invariant)
+        });
+        let (outcome, plan) =
+            found.unwrap_or_else(|| panic!("{invariant} finds {bug:?} with no seed"));
         let failure = shrink_full(&plan, plan.numbers(), outcome);
         let replay = plan.with_faults(&failure.kept);
         let needed = replay.computer.last().expect("the bug needs such a fault");
-        assert!(failure.to_string().contains(&format!(": {needed}\nviolated")));
+        assert!(
+            failure
+                .to_string()
+                .contains(&format!(": {needed}\nviolated"))
+        );
         assert_eq!(replay.run(false).0.violation, failure.outcome.violation);
-        println!("{bug:?}: seed {}, {needed}: {:?}", failure.seed, failure.outcome.violation);
+        println!(
+            "{bug:?}: seed {}, {needed}: {:?}",
+            failure.seed, failure.outcome.violation
+        );
         HostBug::switch_on(None);
-        assert_eq!(replay.run(false).0.violation, None, "seed {} fails without {bug:?}, too", failure.seed);
+        assert_eq!(
+            replay.run(false).0.violation,
+            None,
+            "seed {} fails without {bug:?}, too",
+            failure.seed
+        );
     }
 }

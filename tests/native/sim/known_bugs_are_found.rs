@@ -72,7 +72,13 @@ fn each_known_bug_is_found_within_the_fixed_seeds() {
     });
     let _ = std::panic::take_hook();
     let results = results.into_inner().unwrap();
-    let missed: Vec<Mutation> =
-        results.iter().filter(|(_, found)| found.is_none()).map(|(bug, _)| *bug).collect();
-    assert!(missed.is_empty(), "not found by the fixed seeds: {missed:?}");
+    let missed: Vec<Mutation> = results
+        .iter()
+        .filter(|(_, found)| found.is_none())
+        .map(|(bug, _)| *bug)
+        .collect();
+    assert!(
+        missed.is_empty(),
+        "not found by the fixed seeds: {missed:?}"
+    );
 }

@@ -16,7 +16,12 @@ const LATER: RangeInclusive<u64> = 61..=300;
 
 #[test]
 fn no_seed_violates_an_invariant() {
-    check(seeds::fixed().into_iter().filter(|seed| !LATER.contains(seed)).collect());
+    check(
+        seeds::fixed()
+            .into_iter()
+            .filter(|seed| !LATER.contains(seed))
+            .collect(),
+    );
 }
 
 #[test]
@@ -27,7 +32,11 @@ fn no_later_seed_violates_an_invariant() {
 
 fn check(seeds: Vec<u64>) {
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
-    let (next, acked, failures) = (AtomicUsize::new(0), AtomicU64::new(0), Mutex::new(Vec::<Failure>::new()));
+    let (next, acked, failures) = (
+        AtomicUsize::new(0),
+        AtomicU64::new(0),
+        Mutex::new(Vec::<Failure>::new()),
+    );
     std::thread::scope(|scope| {
         for _ in 0..threads {
             scope.spawn(|| {
@@ -41,7 +50,11 @@ fn check(seeds: Vec<u64>) {
     });
     let failures = failures.into_inner().unwrap();
     let (failed, all) = (failures.len(), seeds.len());
-    assert!(failures.is_empty(), "{failed} of {all} seeds failed; the first:\n{}", failures[0]);
+    assert!(
+        failures.is_empty(),
+        "{failed} of {all} seeds failed; the first:\n{}",
+        failures[0]
+    );
     // If no records were acknowledged, the runs would prove nothing.
     assert!(acked.into_inner() > all as u64 * 100);
 }
@@ -51,6 +64,10 @@ fn the_run_of_one_seed_is_the_same_twice() {
     for seed in 1..=5 {
         let plan = Plan::draw(seed);
         let (first, second) = (run(&plan), run(&plan));
-        assert_eq!((first.events, first.digest), (second.events, second.digest), "seed {seed}");
+        assert_eq!(
+            (first.events, first.digest),
+            (second.events, second.digest),
+            "seed {seed}"
+        );
     }
 }

@@ -28,7 +28,10 @@ const BANNED: &[(&str, &str)] = &[
 const CIRCLES: &[(&str, &[&str])] = &[
     ("base/config", &["brokers", "topics"]),
     ("kafka/controller", &["quotas", "record", "topics"]),
-    ("kafka/log", &["cleaner", "config", "partition_log", "truncation"]),
+    (
+        "kafka/log",
+        &["cleaner", "config", "partition_log", "truncation"],
+    ),
     ("kafka/protocol", &["api", "wire"]),
     ("sim/kafka", &["fault", "invariants", "run", "workload"]),
 ];
@@ -53,11 +56,17 @@ fn code() -> Vec<(String, String, String)> {
     let mut code = Vec::new();
     for file in files {
         let relative = file.strip_prefix(&root).unwrap();
-        let first = relative.components().next().unwrap().as_os_str().to_str().unwrap();
+        let first = relative
+            .components()
+            .next()
+            .unwrap()
+            .as_os_str()
+            .to_str()
+            .unwrap();
         let layer = first.trim_end_matches(".rs");
-        let is_test = relative
-            .iter()
-            .any(|part| ["tests", "tests.rs", "harness.rs", "bench.rs"].contains(&part.to_str().unwrap()));
+        let is_test = relative.iter().any(|part| {
+            ["tests", "tests.rs", "harness.rs", "bench.rs"].contains(&part.to_str().unwrap())
+        });
         // Programs in `bin` may use clocks and threads.
         if layer == "lib" || layer == "bin" || is_test {
             continue;
@@ -70,7 +79,11 @@ fn code() -> Vec<(String, String, String)> {
                 break;
             }
             let code_part = line.split("//").next().unwrap_or_default().to_owned();
-            code.push((format!("src/{}:{}", relative.display(), index + 1), layer.to_owned(), code_part));
+            code.push((
+                format!("src/{}:{}", relative.display(), index + 1),
+                layer.to_owned(),
+                code_part,
+            ));
         }
     }
     code
@@ -102,7 +115,9 @@ fn paths(text: &str) -> Vec<Vec<&str>> {
     let mut rest = text;
     loop {
         rest = rest.trim_start();
-        let end = rest.find(|c: char| !(c.is_alphanumeric() || c == '_')).unwrap_or(rest.len());
+        let end = rest
+            .find(|c: char| !(c.is_alphanumeric() || c == '_'))
+            .unwrap_or(rest.len());
         let (name, after) = rest.split_at(end);
         if !name.is_empty() {
             path.push(name);
@@ -141,8 +156,10 @@ fn neighbours(
 ) -> BTreeMap<Vec<String>, BTreeMap<String, BTreeSet<String>>> {
     let mut folders: BTreeMap<Vec<String>, BTreeMap<String, BTreeSet<String>>> = BTreeMap::new();
     // Includes folders without a `mod.rs`, as in the examples below.
-    let known: BTreeSet<&[String]> =
-        modules.keys().flat_map(|path| (1..=path.len()).map(|depth| &path[..depth])).collect();
+    let known: BTreeSet<&[String]> = modules
+        .keys()
+        .flat_map(|path| (1..=path.len()).map(|depth| &path[..depth]))
+        .collect();
     for (module, text) in modules {
         let roots = [("crate::", 1), ("super::", module.len() - 1)];
         for (root, depth) in roots {
@@ -153,9 +170,16 @@ fn neighbours(
                 for path in paths(&text[at + root.len()..]) {
                     let up = path.iter().take_while(|name| **name == "super").count();
                     let named = path[up..].iter().map(|name| (*name).to_owned());
-                    let target: Vec<String> = module[..depth - up].iter().cloned().chain(named).collect();
-                    let shared = module.iter().zip(&target).take_while(|(a, b)| a == b).count();
-                    let (Some(from), Some(to)) = (module.get(shared), target.get(shared)) else { continue };
+                    let target: Vec<String> =
+                        module[..depth - up].iter().cloned().chain(named).collect();
+                    let shared = module
+                        .iter()
+                        .zip(&target)
+                        .take_while(|(a, b)| a == b)
+                        .count();
+                    let (Some(from), Some(to)) = (module.get(shared), target.get(shared)) else {
+                        continue;
+                    };
                     if shared > 0 && known.contains(&target[..=shared]) {
                         let folder = folders.entry(module[..shared].to_vec()).or_default();
                         folder.entry(from.clone()).or_default().insert(to.clone());
@@ -174,7 +198,12 @@ fn circle(imports: &BTreeMap<String, BTreeSet<String>>, start: &str) -> Option<V
     while !ways.is_empty() {
         let mut longer = Vec::new();
         for way in ways {
-            for next in way.last().and_then(|last| imports.get(last)).into_iter().flatten() {
+            for next in way
+                .last()
+                .and_then(|last| imports.get(last))
+                .into_iter()
+                .flatten()
+            {
                 let way: Vec<String> = way.iter().chain([next]).cloned().collect();
                 if next == start {
                     return Some(way);
@@ -194,8 +223,14 @@ fn files_of_a_folder_do_not_import_each_other_in_a_circle() {
     let mut wrong = Vec::new();
     for (folder, imports) in neighbours(&modules()) {
         let folder = folder.join("/");
-        let known = CIRCLES.iter().find(|(name, _)| *name == folder).map_or(&[][..], |(_, files)| *files);
-        for file in imports.keys().filter(|file| !known.contains(&file.as_str())) {
+        let known = CIRCLES
+            .iter()
+            .find(|(name, _)| *name == folder)
+            .map_or(&[][..], |(_, files)| *files);
+        for file in imports
+            .keys()
+            .filter(|file| !known.contains(&file.as_str()))
+        {
             if let Some(way) = circle(&imports, file) {
                 wrong.push(format!("src/{folder}: {}", way.join(" -> ")));
             }
@@ -208,14 +243,38 @@ fn files_of_a_folder_do_not_import_each_other_in_a_circle() {
 fn a_circle_of_files_is_found_however_its_imports_are_written() {
     let modules = |files: &[(&str, &str)]| {
         let path = |path: &str| path.split('/').map(str::to_owned).collect();
-        files.iter().map(|(file, text)| (path(file), (*text).to_owned())).collect()
+        files
+            .iter()
+            .map(|(file, text)| (path(file), (*text).to_owned()))
+            .collect()
     };
     let found = |files| circle(&neighbours(&modules(files))[&vec!["a".to_owned()]], "x");
     let way = Some(vec!["x".to_owned(), "y".to_owned(), "x".to_owned()]);
-    assert_eq!(found(&[("a/x", "use super::y::Y;"), ("a/y", "use super::x::X;")]), way);
-    assert_eq!(found(&[("a/x", "use super::{B, y::{self, Y}};"), ("a/y", "fn f(x: crate::x::X) {}")]), way);
-    assert_eq!(found(&[("a/x", "use super::y::Y;"), ("a/y/z", "use super::super::{b as c, x};")]), way);
-    assert_eq!(found(&[("a/x", "use super::y::Y;"), ("a/y", "use other::x::X; use super::X;")]), None);
+    assert_eq!(
+        found(&[("a/x", "use super::y::Y;"), ("a/y", "use super::x::X;")]),
+        way
+    );
+    assert_eq!(
+        found(&[
+            ("a/x", "use super::{B, y::{self, Y}};"),
+            ("a/y", "fn f(x: crate::x::X) {}")
+        ]),
+        way
+    );
+    assert_eq!(
+        found(&[
+            ("a/x", "use super::y::Y;"),
+            ("a/y/z", "use super::super::{b as c, x};")
+        ]),
+        way
+    );
+    assert_eq!(
+        found(&[
+            ("a/x", "use super::y::Y;"),
+            ("a/y", "use other::x::X; use super::X;")
+        ]),
+        None
+    );
 }
 
 #[test]
@@ -227,7 +286,10 @@ fn the_core_touches_no_clock_no_global_randomness_and_no_order_of_a_hash_map() {
         }
         for (banned, instead) in BANNED {
             // `Operand::` is not `rand::`.
-            if line.match_indices(banned).any(|(at, _)| !line[..at].ends_with(char::is_lowercase)) {
+            if line
+                .match_indices(banned)
+                .any(|(at, _)| !line[..at].ends_with(char::is_lowercase))
+            {
                 wrong.push(format!("{place}: `{banned}`; use {instead}"));
             }
         }

@@ -12,7 +12,9 @@ use tabmq::config::{BrokerConfig, Profile};
 use tabmq::protocol::frame::FrameReader;
 use tabmq::protocol::messages::*;
 use tabmq::protocol::records::{BatchBuilder, BatchOptions, decode_records};
-use tabmq::protocol::{ApiKey, Request, Response, StrBytes, batch, decode_response, encode_request};
+use tabmq::protocol::{
+    ApiKey, Request, Response, StrBytes, batch, decode_response, encode_request,
+};
 use tabmq::sim::{Latencies, ToClient, World};
 use tabmq::time::{Duration, Instant};
 use tabmq::types::{BrokerId, TopicName};
@@ -29,13 +31,30 @@ pub fn configs(brokers: i32) -> Vec<BrokerConfig> {
         .map(|id| {
             let mut config = BrokerConfig::new(Profile::Lab, BrokerId(id), voters.clone());
             config.cluster_id = "sim".to_owned();
-            config.set("min.insync.replicas", if brokers > 1 { "2" } else { "1" }).unwrap();
-            config.set("offsets.topic.replication.factor", &brokers.min(3).to_string()).unwrap();
             config
-                .set("share.coordinator.state.topic.replication.factor", &brokers.min(3).to_string())
+                .set("min.insync.replicas", if brokers > 1 { "2" } else { "1" })
                 .unwrap();
-            config.set("share.coordinator.state.topic.min.isr", if brokers > 1 { "2" } else { "1" }).unwrap();
-            config.set("default.replication.factor", &brokers.min(3).to_string()).unwrap();
+            config
+                .set(
+                    "offsets.topic.replication.factor",
+                    &brokers.min(3).to_string(),
+                )
+                .unwrap();
+            config
+                .set(
+                    "share.coordinator.state.topic.replication.factor",
+                    &brokers.min(3).to_string(),
+                )
+                .unwrap();
+            config
+                .set(
+                    "share.coordinator.state.topic.min.isr",
+                    if brokers > 1 { "2" } else { "1" },
+                )
+                .unwrap();
+            config
+                .set("default.replication.factor", &brokers.min(3).to_string())
+                .unwrap();
             config
         })
         .collect()
@@ -48,27 +67,41 @@ pub fn leader_in(broker: &Broker, topic: &str, partition: i32) -> Option<BrokerI
 
 impl Bench {
     pub fn new(seed: u64, brokers: i32) -> Self {
-        Self { world: World::new(seed, START, configs(brokers), Latencies::default()) }
+        Self {
+            world: World::new(seed, START, configs(brokers), Latencies::default()),
+        }
     }
 
     /// Runs until every broker is unfenced.
     pub fn ready(&mut self) {
-        self.world.run_until(Duration::from_secs(10), "all brokers run", |world| {
-            world.ids().iter().all(|id| world.broker(*id).is_some_and(Broker::is_running))
-        });
+        self.world
+            .run_until(Duration::from_secs(10), "all brokers run", |world| {
+                world
+                    .ids()
+                    .iter()
+                    .all(|id| world.broker(*id).is_some_and(Broker::is_running))
+            });
     }
 
     /// Runs until every running broker knows a leader and `in_sync` in-sync replicas for each partition.
     pub fn settled(&mut self, topic: &str, partitions: usize, in_sync: usize) {
         let name = TopicName::from(topic);
-        self.world.run_until(Duration::from_secs(20), "partitions are in sync", |world| {
-            world.ids().iter().filter_map(|id| world.broker(*id)).all(|broker| {
-                broker.image().topic_named(&name).is_some_and(|(_, topic)| {
-                    topic.partitions.len() == partitions
-                        && topic.partitions.values().all(|p| p.leader.is_some() && p.isr.len() == in_sync)
-                })
-            })
-        });
+        self.world
+            .run_until(Duration::from_secs(20), "partitions are in sync", |world| {
+                world
+                    .ids()
+                    .iter()
+                    .filter_map(|id| world.broker(*id))
+                    .all(|broker| {
+                        broker.image().topic_named(&name).is_some_and(|(_, topic)| {
+                            topic.partitions.len() == partitions
+                                && topic
+                                    .partitions
+                                    .values()
+                                    .all(|p| p.leader.is_some() && p.isr.len() == in_sync)
+                        })
+                    })
+            });
     }
 
     pub fn leader(&self, topic: &str, partition: i32) -> BrokerId {
@@ -91,14 +124,22 @@ impl Bench {
     }
 
     /// Sends requests of one API on a new connection, 1 ms apart, and only then waits for the responses.
-    pub fn ask_all(&mut self, broker: BrokerId, version: i16, requests: Vec<Request>) -> Vec<Response> {
+    pub fn ask_all(
+        &mut self,
+        broker: BrokerId,
+        version: i16,
+        requests: Vec<Request>,
+    ) -> Vec<Response> {
         let (key, count): (ApiKey, _) = (requests[0].key(), requests.len());
         let conn = self.world.connect(broker);
         for (at, request) in requests.into_iter().enumerate() {
             if at > 0 {
                 self.world.run_for(Duration::from_millis(1));
             }
-            self.world.send(conn, encode_request(version, 1, Some("bench"), request).unwrap());
+            self.world.send(
+                conn,
+                encode_request(version, 1, Some("bench"), request).unwrap(),
+            );
         }
         let mut responses = Vec::new();
         let until = self.world.now() + Duration::from_secs(30);
@@ -123,14 +164,30 @@ impl Bench {
         }
     }
 
-    pub fn create_topic_through(&mut self, broker: BrokerId, name: &str, partitions: i32, replication: i16) {
+    pub fn create_topic_through(
+        &mut self,
+        broker: BrokerId,
+        name: &str,
+        partitions: i32,
+        replication: i16,
+    ) {
         let topic = create_topics_request::CreatableTopic::default()
-            .with_name(tabmq::protocol::messages::TopicName(StrBytes::from_string(name.to_owned())))
+            .with_name(tabmq::protocol::messages::TopicName(StrBytes::from_string(
+                name.to_owned(),
+            )))
             .with_num_partitions(partitions)
             .with_replication_factor(replication);
-        let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(5000);
-        let Response::CreateTopics(response) = self.ask(broker, 7, request.into()) else { panic!() };
-        assert_eq!(response.topics[0].error_code, 0, "{:?}", response.topics[0].error_message);
+        let request = CreateTopicsRequest::default()
+            .with_topics(vec![topic])
+            .with_timeout_ms(5000);
+        let Response::CreateTopics(response) = self.ask(broker, 7, request.into()) else {
+            panic!()
+        };
+        assert_eq!(
+            response.topics[0].error_code, 0,
+            "{:?}",
+            response.topics[0].error_message
+        );
     }
 
     /// Produces a record with acks=all. Returns its offset.
@@ -154,11 +211,17 @@ impl Bench {
             .with_index(partition)
             .with_records(Some(builder.build()));
         let topic = produce_request::TopicProduceData::default()
-            .with_name(tabmq::protocol::messages::TopicName(StrBytes::from_string(topic.to_owned())))
+            .with_name(tabmq::protocol::messages::TopicName(StrBytes::from_string(
+                topic.to_owned(),
+            )))
             .with_partition_data(vec![data]);
-        let request =
-            ProduceRequest::default().with_acks(acks).with_timeout_ms(5000).with_topic_data(vec![topic]);
-        let Response::Produce(response) = self.ask(broker, 9, request.into()) else { panic!() };
+        let request = ProduceRequest::default()
+            .with_acks(acks)
+            .with_timeout_ms(5000)
+            .with_topic_data(vec![topic]);
+        let Response::Produce(response) = self.ask(broker, 9, request.into()) else {
+            panic!()
+        };
         let answer = &response.responses[0].partition_responses[0];
         (answer.error_code, answer.base_offset)
     }
@@ -167,14 +230,25 @@ impl Bench {
     pub fn send_produce(&mut self, topic: &str, value: &str) {
         let leader = self.leader(topic, 0);
         let mut builder = BatchBuilder::new(BatchOptions::default());
-        builder.push(self.world.now().as_timestamp(), None, Some(value.as_bytes()), &[]);
-        let data = produce_request::PartitionProduceData::default().with_records(Some(builder.build()));
+        builder.push(
+            self.world.now().as_timestamp(),
+            None,
+            Some(value.as_bytes()),
+            &[],
+        );
+        let data =
+            produce_request::PartitionProduceData::default().with_records(Some(builder.build()));
         let topic = produce_request::TopicProduceData::default()
-            .with_name(tabmq::protocol::messages::TopicName(StrBytes::from_string(topic.to_owned())))
+            .with_name(tabmq::protocol::messages::TopicName(StrBytes::from_string(
+                topic.to_owned(),
+            )))
             .with_partition_data(vec![data]);
         let request = ProduceRequest::default().with_topic_data(vec![topic]);
         let conn = self.world.connect(leader);
-        self.world.send(conn, encode_request(9, 1, Some("bench"), request.into()).unwrap());
+        self.world.send(
+            conn,
+            encode_request(9, 1, Some("bench"), request.into()).unwrap(),
+        );
     }
 
     /// The values of all records in a partition.
@@ -193,19 +267,32 @@ impl Bench {
     }
 
     /// The values that a consumer with `read_committed` reads from a partition.
-    pub fn fetch_committed(&mut self, broker: BrokerId, topic: &str, partition: i32) -> Vec<Vec<u8>> {
+    pub fn fetch_committed(
+        &mut self,
+        broker: BrokerId,
+        topic: &str,
+        partition: i32,
+    ) -> Vec<Vec<u8>> {
         let data = self.fetch_as(broker, topic, partition, 1);
         assert_eq!(data.error_code, 0);
         let bytes: Bytes = data.records.unwrap_or_default();
-        let mut aborted = data.aborted_transactions.expect("read_committed gets a list");
+        let mut aborted = data
+            .aborted_transactions
+            .expect("read_committed gets a list");
         aborted.sort_by_key(|one| one.first_offset);
         let mut skipped = BTreeSet::new();
         let mut read = Vec::new();
         for (header, range) in batch::batches(&bytes).map(Result::unwrap) {
-            while aborted.first().is_some_and(|one| one.first_offset <= header.base_offset.0) {
+            while aborted
+                .first()
+                .is_some_and(|one| one.first_offset <= header.base_offset.0)
+            {
                 skipped.insert(aborted.remove(0).producer_id.0);
             }
-            let producer = header.producer_id.map(|id| id.0).filter(|_| header.is_transactional());
+            let producer = header
+                .producer_id
+                .map(|id| id.0)
+                .filter(|_| header.is_transactional());
             if header.is_control() {
                 producer.map(|id| skipped.remove(&id));
             } else if producer.is_none_or(|id| !skipped.contains(&id)) {
@@ -238,7 +325,9 @@ impl Bench {
             .with_fetch_offset(offset)
             .with_partition_max_bytes(1 << 20);
         let topic = fetch_request::FetchTopic::default()
-            .with_topic(tabmq::protocol::messages::TopicName(StrBytes::from_string(topic.to_owned())))
+            .with_topic(tabmq::protocol::messages::TopicName(StrBytes::from_string(
+                topic.to_owned(),
+            )))
             .with_partitions(vec![asked]);
         let request = FetchRequest::default()
             .with_max_wait_ms(1000)
@@ -246,7 +335,9 @@ impl Bench {
             .with_max_bytes(1 << 20)
             .with_isolation_level(isolation_level)
             .with_topics(vec![topic]);
-        let Response::Fetch(mut response) = self.ask(broker, 11, request.into()) else { panic!() };
+        let Response::Fetch(mut response) = self.ask(broker, 11, request.into()) else {
+            panic!()
+        };
         response.responses.remove(0).partitions.remove(0)
     }
 }
@@ -254,10 +345,18 @@ impl Bench {
 pub fn all_values(data: fetch_response::PartitionData) -> Vec<Vec<u8>> {
     assert_eq!(data.error_code, 0);
     let bytes: Bytes = data.records.unwrap_or_default();
-    let found = batch::batches(&bytes).map(Result::unwrap).filter(|(header, _)| !header.is_control());
-    found.flat_map(|(_, range)| values(&bytes.slice(range))).collect()
+    let found = batch::batches(&bytes)
+        .map(Result::unwrap)
+        .filter(|(header, _)| !header.is_control());
+    found
+        .flat_map(|(_, range)| values(&bytes.slice(range)))
+        .collect()
 }
 
 fn values(batch: &Bytes) -> Vec<Vec<u8>> {
-    decode_records(batch).unwrap().into_iter().map(|record| record.value.unwrap().to_vec()).collect()
+    decode_records(batch)
+        .unwrap()
+        .into_iter()
+        .map(|record| record.value.unwrap().to_vec())
+        .collect()
 }

@@ -65,13 +65,22 @@ impl SenderSpec {
             "property",
             "must have no dot or hyphen: a selector can't name it",
         )?;
-        let is_own = RESERVED_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
-        require(!is_own && !RESERVED.contains(&name), "property", format!("{name} has a meaning of its own"))
+        let is_own = RESERVED_PREFIXES
+            .iter()
+            .any(|prefix| name.starts_with(prefix));
+        require(
+            !is_own && !RESERVED.contains(&name),
+            "property",
+            format!("{name} has a meaning of its own"),
+        )
     }
 
     /// The property of the sender's message with this index.
     pub fn property_of(&self, index: usize) -> Option<(&str, &str)> {
-        Some((self.property.as_deref()?, &self.values.get(index % self.values.len().max(1))?.0))
+        Some((
+            self.property.as_deref()?,
+            &self.values.get(index % self.values.len().max(1))?.0,
+        ))
     }
 
     pub fn publisher(self: &Rc<Self>) -> PublisherSpec {
@@ -110,14 +119,22 @@ spec! {
 impl ReceiverSpec {
     /// Checks the fields that depend on each other.
     pub fn check(&self) -> Read<()> {
-        require(!self.durable || self.destination.is_topic, "durable", "is only for a topic")
+        require(
+            !self.durable || self.destination.is_topic,
+            "durable",
+            "is only for a topic",
+        )
     }
 
     pub fn worker(self: &Rc<Self>) -> WorkerSpec {
         let Destination { is_topic, name } = &self.destination;
         WorkerSpec {
             client: self.client.clone(),
-            queue: if *is_topic { subscriptions::of_client(&self.client) } else { name.clone() },
+            queue: if *is_topic {
+                subscriptions::of_client(&self.client)
+            } else {
+                name.clone()
+            },
             prefetch: Whole(self.prefetch.0),
             work_ms: self.work_ms,
             auto_ack: self.auto_ack,
@@ -163,13 +180,21 @@ impl TryFrom<String> for Destination {
 
 impl From<&Target> for Destination {
     fn from(target: &Target) -> Self {
-        Self { is_topic: target.kind == Kind::Topic, name: target.name.clone() }
+        Self {
+            is_topic: target.kind == Kind::Topic,
+            name: target.name.clone(),
+        }
     }
 }
 
 impl fmt::Display for Destination {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "/{}/{}", if self.is_topic { "topic" } else { "queue" }, self.name)
+        write!(
+            f,
+            "/{}/{}",
+            if self.is_topic { "topic" } else { "queue" },
+            self.name
+        )
     }
 }
 
@@ -180,7 +205,11 @@ pub struct PropertyValue(String);
 
 impl Described for PropertyValue {
     fn field() -> Field {
-        Field { min: i64::MIN, max: i64::MAX, ..Field::of("number") }
+        Field {
+            min: i64::MIN,
+            max: i64::MAX,
+            ..Field::of("number")
+        }
     }
 }
 

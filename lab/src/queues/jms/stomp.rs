@@ -61,16 +61,28 @@ impl StompClient {
         self.frame("SUBSCRIBE")
             .header("id", &*spec.client)
             .header("destination", spec.destination.to_string())
-            .header("ack", if spec.auto_ack { "auto" } else { "client-individual" })
+            .header(
+                "ack",
+                if spec.auto_ack {
+                    "auto"
+                } else {
+                    "client-individual"
+                },
+            )
             .header("activemq.prefetchSize", spec.prefetch.0.to_string())
-            .optional("activemq.subscriptionName", spec.durable.then_some(&*spec.client))
+            .optional(
+                "activemq.subscriptionName",
+                spec.durable.then_some(&*spec.client),
+            )
             .optional("selector", spec.selector.as_deref())
             .end(b"");
     }
 
     /// `id` is the header `ack` of a MESSAGE.
     pub fn settle(&mut self, id: &[u8], is_done: bool) {
-        self.frame(if is_done { "ACK" } else { "NACK" }).header("id", id).end(b"");
+        self.frame(if is_done { "ACK" } else { "NACK" })
+            .header("id", id)
+            .end(b"");
     }
 
     /// What is to be written into the socket.
@@ -85,8 +97,14 @@ impl StompClient {
     /// The next whole frame, or what is wrong with it.
     pub fn pop(&mut self) -> Result<Option<Frame>, &'static str> {
         self.input.drain(..self.splitter.padding(&self.input));
-        let Some((head, whole)) = self.splitter.measure(&self.input)? else { return Ok(None) };
-        let version = if self.is_connected { Version::V1_2 } else { Version::V1_0 };
+        let Some((head, whole)) = self.splitter.measure(&self.input)? else {
+            return Ok(None);
+        };
+        let version = if self.is_connected {
+            Version::V1_2
+        } else {
+            Version::V1_0
+        };
         let frame = Frame::read(self.input.drain(..whole).collect(), head, version)?;
         self.is_connected |= frame.command == "CONNECTED";
         Ok(Some(frame))

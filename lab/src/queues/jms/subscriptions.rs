@@ -36,7 +36,11 @@ impl Subscriptions {
             | Dropped { queue, .. } => std::slice::from_mut(queue),
         };
         for name in names {
-            self.0.extend(server.and_then(|server| look_up(server, name)).map(|own| (name.clone(), own)));
+            self.0.extend(
+                server
+                    .and_then(|server| look_up(server, name))
+                    .map(|own| (name.clone(), own)),
+            );
             if let Some(own) = self.0.get(name) {
                 *name = (&**own).into();
             }
@@ -52,13 +56,23 @@ pub fn rename_in_scene(server: &Queues, part: &mut Value) {
                 *name = own.to_string();
             }
         }
-        Value::Array(items) => items.iter_mut().for_each(|item| rename_in_scene(server, item)),
-        Value::Object(fields) => fields.values_mut().for_each(|field| rename_in_scene(server, field)),
+        Value::Array(items) => items
+            .iter_mut()
+            .for_each(|item| rename_in_scene(server, item)),
+        Value::Object(fields) => fields
+            .values_mut()
+            .for_each(|field| rename_in_scene(server, field)),
         _ => {}
     }
 }
 
 fn look_up(server: &Queues, name: &str) -> Option<Name> {
     name.strip_prefix(Address::SUBSCRIPTION)?;
-    server.queue(VHOST, name)?.spec.arguments.get(CLIENT_ID)?.as_str().map(of_client)
+    server
+        .queue(VHOST, name)?
+        .spec
+        .arguments
+        .get(CLIENT_ID)?
+        .as_str()
+        .map(of_client)
 }

@@ -34,7 +34,8 @@ pub fn hold_clients(host: &BrokerHost, except: Option<Vec<String>>, is_unbounded
     if let Store::Memory(memory) = &host.inner.store {
         set_unbounded(&mut memory.borrow_mut(), is_unbounded);
     }
-    host.inner.turn(|broker, now| broker.hold_clients(now, except));
+    host.inner
+        .turn(|broker, now| broker.hold_clients(now, except));
 }
 
 /// The open connections, by their numbers in `Conn::Client`.
@@ -96,7 +97,10 @@ impl Clients {
     /// The connections of a tab or worker, and those of the tab's workers.
     pub fn of_host(&self, host: &str) -> Vec<u64> {
         let is_on_host = |client: &ClientPort| {
-            client.host.strip_prefix(host).is_some_and(|below| below.is_empty() || below.starts_with('/'))
+            client
+                .host
+                .strip_prefix(host)
+                .is_some_and(|below| below.is_empty() || below.starts_with('/'))
         };
         self.ports
             .borrow()
@@ -108,7 +112,9 @@ impl Clients {
 
     /// Turns a client's message into the broker's input. `None` if it closes a connection that is closed already.
     pub fn receive(&self, number: u64, data: &JsValue) -> Option<Input> {
-        let view = data.dyn_ref::<ArrayBuffer>().map(|buffer| Uint8Array::new(buffer));
+        let view = data
+            .dyn_ref::<ArrayBuffer>()
+            .map(|buffer| Uint8Array::new(buffer));
         if let Some(view) = view.as_ref().or_else(|| data.dyn_ref()) {
             let bytes = Bytes::from(view.to_vec());
             if let Some(client) = self.ports.borrow().get(&number)
@@ -119,12 +125,18 @@ impl Clients {
                     self.to_report.borrow_mut().push(number);
                 }
             }
-            Some(Input::Frame { from: Conn::Client(number), bytes })
+            Some(Input::Frame {
+                from: Conn::Client(number),
+                bytes,
+            })
         } else if let Some(bytes) = data.as_f64() {
             if let Some(client) = self.ports.borrow().get(&number) {
                 client.tells.set(true);
             }
-            Some(Input::Taken { by: Conn::Client(number), bytes: bytes as usize })
+            Some(Input::Taken {
+                by: Conn::Client(number),
+                bytes: bytes as usize,
+            })
         } else {
             let client = self.remove(number)?;
             if !data.is_null() {
@@ -144,7 +156,10 @@ impl Clients {
             client.taken.set(client.taken.get() + bytes.len());
         }
         let is_due = client.taken.get() >= SEND_BUFFER_BYTES / 2;
-        is_due.then(|| Input::Taken { by: Conn::Client(number), bytes: client.taken.take() })
+        is_due.then(|| Input::Taken {
+            by: Conn::Client(number),
+            bytes: client.taken.take(),
+        })
     }
 
     /// Reports the bytes read to the clients that wait for it, unless the broker `is_behind` with their requests.

@@ -21,7 +21,11 @@ impl FromJs for BrokerConfig {
         let profile = match profile.as_str() {
             "lab" => Profile::Lab,
             "kafka" | "test" => Profile::Kafka,
-            _ => return Err(Misfit::new(format!("profile '{profile}' is not 'kafka', 'lab' or 'test'"))),
+            _ => {
+                return Err(Misfit::new(format!(
+                    "profile '{profile}' is not 'kafka', 'lab' or 'test'"
+                )));
+            }
         };
         let voters: Vec<i32> = field(value, "voters")?;
         let voters = voters.into_iter().map(BrokerId).collect();
@@ -33,13 +37,22 @@ impl FromJs for BrokerConfig {
         if field(value, "hasKafka3Defaults").unwrap_or_default() {
             use_kafka_3_defaults(&mut broker);
         }
-        for (name, default) in TEST_PROFILE_CONFIGS.iter().filter(|_| has_test_profile(value)) {
-            broker.set(name, default).map_err(|error| Misfit::new(error.to_string()))?;
+        for (name, default) in TEST_PROFILE_CONFIGS
+            .iter()
+            .filter(|_| has_test_profile(value))
+        {
+            broker
+                .set(name, default)
+                .map_err(|error| Misfit::new(error.to_string()))?;
         }
 
-        let configs: Object = Reflect::get(value, &"config".into()).unwrap_or_default().into();
+        let configs: Object = Reflect::get(value, &"config".into())
+            .unwrap_or_default()
+            .into();
         for (name, value) in Vec::<(String, String)>::from_js(&Object::entries(&configs))? {
-            broker.set(&name, &value).map_err(|error| Misfit::new(error.to_string()))?;
+            broker
+                .set(&name, &value)
+                .map_err(|error| Misfit::new(error.to_string()))?;
         }
         Ok(broker)
     }

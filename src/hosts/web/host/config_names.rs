@@ -18,7 +18,10 @@ pub fn is_broker_config(name: &str) -> bool {
 pub fn config_refusal(name: &str, value: &str, of_topic: bool) -> Option<String> {
     let mut broker = BrokerConfig::new(Profile::Kafka, BrokerId(1), vec![BrokerId(1)]);
     let checked = if of_topic {
-        check_topic_configs(&broker, &[(name.to_owned(), value.to_owned())].into_iter().collect())
+        check_topic_configs(
+            &broker,
+            &[(name.to_owned(), value.to_owned())].into_iter().collect(),
+        )
     } else {
         broker.set(name, value)
     };

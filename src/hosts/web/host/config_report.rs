@@ -36,7 +36,9 @@ impl ConfigReport {
     /// The names, if they have changed since the last report.
     pub(super) fn changed(&self, now: Instant, broker: &Broker) -> Option<Names> {
         let mut last = self.0.borrow_mut();
-        if now < last.pause_until || last.replayed.replace(broker.replayed()) == Some(broker.replayed()) {
+        if now < last.pause_until
+            || last.replayed.replace(broker.replayed()) == Some(broker.replayed())
+        {
             return None;
         }
         let image = broker.image();
@@ -48,7 +50,10 @@ impl ConfigReport {
         last.pause_until = now + Duration::from_millis(entries as u64 / ENTRIES_PER_MS);
         let entities = image.quotas().keys().flat_map(|entity| entity.parts());
         let names = Names {
-            configs: configs.into_iter().map(|(kind, name)| (kind, name.clone())).collect(),
+            configs: configs
+                .into_iter()
+                .map(|(kind, name)| (kind, name.clone()))
+                .collect(),
             quotas: entities.filter(|(kind, _)| kind == "ip").cloned().collect(),
         };
         (std::mem::replace(&mut last.names, names) != last.names).then(|| last.names.clone())

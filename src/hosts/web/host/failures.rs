@@ -30,7 +30,10 @@ impl Inner {
             match result {
                 IoResult::Failed(error @ IoError::Other(_)) => self.note_failure(error),
                 IoResult::Failed(_) => {}
-                _ => self.failures.update(|known| Failures { succeeded_since_failure: true, ..known }),
+                _ => self.failures.update(|known| Failures {
+                    succeeded_since_failure: true,
+                    ..known
+                }),
             }
         }
     }
@@ -45,8 +48,11 @@ impl Inner {
         });
         if !known.is_failing {
             // The broker itself reports neither reads nor checkpoints.
-            let event = ClusterEvent::StorageFailed { reason: error.to_string() };
-            self.page.push_event(clock::now(), event, Some(error.coded()));
+            let event = ClusterEvent::StorageFailed {
+                reason: error.to_string(),
+            };
+            self.page
+                .push_event(clock::now(), event, Some(error.coded()));
             self.after(QUIET_MS, Inner::check_recovery);
         }
     }
@@ -54,10 +60,16 @@ impl Inner {
     fn check_recovery(&self) {
         let known = self.failures.get();
         if known.failed_since_check || !known.succeeded_since_failure {
-            self.failures.set(Failures { failed_since_check: false, ..known });
+            self.failures.set(Failures {
+                failed_since_check: false,
+                ..known
+            });
             self.after(QUIET_MS, Inner::check_recovery);
         } else {
-            self.failures.set(Failures { is_failing: false, ..known });
+            self.failures.set(Failures {
+                is_failing: false,
+                ..known
+            });
             self.tell_recovery();
         }
     }
@@ -66,7 +78,10 @@ impl Inner {
     pub(super) fn watch_calls(&self) {
         let known = self.failures.get();
         if !known.is_watching && self.io.is_running() && matches!(self.store, Store::IndexedDb(_)) {
-            self.failures.set(Failures { is_watching: true, ..known });
+            self.failures.set(Failures {
+                is_watching: true,
+                ..known
+            });
             self.after(1000, Inner::check_calls);
         }
     }
@@ -75,8 +90,15 @@ impl Inner {
         if self.fenced.get() {
             return;
         }
-        let (known, stall) = (self.failures.get(), Pending::tick().filter(|(_, age)| *age > STALL_SECONDS));
-        self.failures.set(Failures { is_watching: false, is_stalled: stall.is_some(), ..known });
+        let (known, stall) = (
+            self.failures.get(),
+            Pending::tick().filter(|(_, age)| *age > STALL_SECONDS),
+        );
+        self.failures.set(Failures {
+            is_watching: false,
+            is_stalled: stall.is_some(),
+            ..known
+        });
         match (stall, known.is_stalled) {
             (Some((call, _)), false) => {
                 let why = coded!(
@@ -85,7 +107,9 @@ impl Inner {
                     seconds = STALL_SECONDS,
                     call
                 );
-                let event = ClusterEvent::StorageFailed { reason: why.text.clone() };
+                let event = ClusterEvent::StorageFailed {
+                    reason: why.text.clone(),
+                };
                 self.page.push_event(clock::now(), event, Some(why));
                 self.page.flush_events();
             }

@@ -62,8 +62,15 @@ pub const RULES: FaultRules = FaultRules {
         rules.iter().flatten().map(rule_of).collect()
     },
     claim: |rule, hit| {
-        let claim =
-            |it: &BrokerFaults| it.claim(rule.id, hit.client_id, hit.group_id, hit.topic, hit.partition);
+        let claim = |it: &BrokerFaults| {
+            it.claim(
+                rule.id,
+                hit.client_id,
+                hit.group_id,
+                hit.topic,
+                hit.partition,
+            )
+        };
         FAULTS.with_borrow(|faults| faults.as_ref().is_some_and(claim))
     },
 };
@@ -84,24 +91,29 @@ fn rule_of(given: &Rule) -> FaultRule {
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = faultCanMatch, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = faultCanMatch))]
 pub fn fault_can_match(api: i16, group: bool, topic: bool, partition: bool) -> bool {
-    ApiKey::try_from(api).map(FaultFilters::of).is_ok_and(|has| {
-        (has.group || !group)
-            && (has.topic || !topic)
-            && (has.partition || !partition)
-            && (has.topic_of_group || !(group && topic))
-    })
+    ApiKey::try_from(api)
+        .map(FaultFilters::of)
+        .is_ok_and(|has| {
+            (has.group || !group)
+                && (has.topic || !topic)
+                && (has.partition || !partition)
+                && (has.topic_of_group || !(group && topic))
+        })
 }
 
 /// The key of a clients' API, such as `Produce`.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = apiKeyNamed, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = apiKeyNamed))]
 pub fn api_key_named(name: &str) -> Option<i16> {
-    Api::advertised().find(|api| api.name == name).map(|api| api.key)
+    Api::advertised()
+        .find(|api| api.name == name)
+        .map(|api| api.key)
 }
 
 /// The code of an error, such as `NOT_ENOUGH_REPLICAS`.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = errorCodeNamed, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = errorCodeNamed))]
 pub fn error_code_named(name: &str) -> Option<i16> {
-    (-1..256).find(|code| ErrorCode::try_from_code(*code).is_some_and(|error| wire_name(error) == name))
+    (-1..256)
+        .find(|code| ErrorCode::try_from_code(*code).is_some_and(|error| wire_name(error) == name))
 }

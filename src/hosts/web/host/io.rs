@@ -77,8 +77,14 @@ impl Inner {
     /// Begins what may begin.
     pub(super) fn run_io(&self) {
         let io = &self.io;
-        let Some(inner) = self.this.upgrade().filter(|_| !self.fenced.get()) else { return };
-        let reads = if io.is_merging.get() { Vec::new() } else { io.scheduler.borrow_mut().take_reads() };
+        let Some(inner) = self.this.upgrade().filter(|_| !self.fenced.get()) else {
+            return;
+        };
+        let reads = if io.is_merging.get() {
+            Vec::new()
+        } else {
+            io.scheduler.borrow_mut().take_reads()
+        };
         if let Some(&(first, _)) = reads.first() {
             let inner = inner.clone();
             spawn_local(async move {
@@ -116,7 +122,11 @@ impl Inner {
                 self.tell_space();
             }
             let is_behind = may_tidy && self.due() == Due::Now;
-            let writes = if is_behind { Vec::new() } else { io.scheduler.borrow_mut().take_writes() };
+            let writes = if is_behind {
+                Vec::new()
+            } else {
+                io.scheduler.borrow_mut().take_writes()
+            };
             let wrote = !writes.is_empty();
             if wrote {
                 let results = self.execute(writes).await;
@@ -144,7 +154,9 @@ impl Inner {
 
     /// Does one step, if one is due. True if it has succeeded.
     async fn tidy(&self) -> bool {
-        let (Store::IndexedDb(db), io) = (&self.store, &self.io) else { return false };
+        let (Store::IndexedDb(db), io) = (&self.store, &self.io) else {
+            return false;
+        };
         let is_idle = io.activity.get() == Activity::Idle && !io.scheduler.borrow().is_reading();
         if self.due() >= if is_idle { Due::WhenIdle } else { Due::Soon } {
             return db.move_some().await;
@@ -182,7 +194,10 @@ impl Inner {
         if self.store.is_lost() {
             return self.fence(Fence::OtherOwner);
         }
-        if results.iter().any(|(_, result)| matches!(result, IoResult::Failed(IoError::Deleted))) {
+        if results
+            .iter()
+            .any(|(_, result)| matches!(result, IoResult::Failed(IoError::Deleted)))
+        {
             return self.fence(Fence::DataDeleted);
         }
         self.tell_space();
@@ -202,8 +217,15 @@ impl Inner {
     /// whose records they had, and a folder's files that belong to no known log.
     pub(super) fn tell_damage(&self) {
         let tell = |topic: &str, end, bytes_cut, why: Coded| {
-            let (topic, partition, reason) = (TopicName::from(topic), PartitionIndex(0), why.text.clone());
-            let event = ClusterEvent::LogRecovered { topic, partition, end, bytes_cut, reason };
+            let (topic, partition, reason) =
+                (TopicName::from(topic), PartitionIndex(0), why.text.clone());
+            let event = ClusterEvent::LogRecovered {
+                topic,
+                partition,
+                end,
+                bytes_cut,
+                reason,
+            };
             self.page.push_event(clock::now(), event, Some(why));
         };
         match &self.store {
@@ -215,8 +237,10 @@ impl Inner {
             }
             Store::Folder(folder) => {
                 for (file, size) in folder.borrow_mut().take_set_aside() {
-                    let why =
-                        format!("the index does not list its file number {}, which is set aside", file.0);
+                    let why = format!(
+                        "the index does not list its file number {}, which is set aside",
+                        file.0
+                    );
                     tell("(folder)", Default::default(), size, Coded::other(&why));
                 }
             }
@@ -228,9 +252,14 @@ impl Inner {
     fn tell_space(&self) {
         let full = self.store.is_full();
         if !self.fenced.get() && self.io.told_full.replace(full) != full {
-            let event = if full { ClusterEvent::StorageFull } else { ClusterEvent::StorageHasRoom };
+            let event = if full {
+                ClusterEvent::StorageFull
+            } else {
+                ClusterEvent::StorageHasRoom
+            };
             let why = self.store.why_full().filter(|_| full);
-            self.page.push_event(clock::now(), event, why.as_deref().map(Coded::other));
+            self.page
+                .push_event(clock::now(), event, why.as_deref().map(Coded::other));
             self.schedule_events();
             if let Some(why) = why {
                 self.broker.borrow_mut().set_storage_full_message(why);
@@ -247,26 +276,37 @@ impl Inner {
             return;
         }
         let (seldom, often) = LOOK_FOR_ROOM_MS;
-        self.after(if self.store.expects_room() { often } else { seldom }, |inner| {
-            if !inner.fenced.get() {
-                inner.io.looking.set(false);
-                inner.io.room_wanted.set(true);
-                inner.run_io();
-                if inner.io.told_full.get() {
-                    inner.look_for_room_soon();
+        self.after(
+            if self.store.expects_room() {
+                often
+            } else {
+                seldom
+            },
+            |inner| {
+                if !inner.fenced.get() {
+                    inner.io.looking.set(false);
+                    inner.io.room_wanted.set(true);
+                    inner.run_io();
+                    if inner.io.told_full.get() {
+                        inner.look_for_room_soon();
+                    }
                 }
-            }
-        });
+            },
+        );
     }
 
     /// Asks the browser for the size of the storage, which all brokers of an origin share.
     pub(super) fn measure(&self) {
-        let (Store::IndexedDb(_), Some(inner)) = (&self.store, self.this.upgrade()) else { return };
+        let (Store::IndexedDb(_), Some(inner)) = (&self.store, self.this.upgrade()) else {
+            return;
+        };
         spawn_local(async move {
             if let Ok((quota, usage)) = storage_estimate().await {
                 inner.io.free_bytes.set(quota - usage);
-                let space =
-                    Space { total_bytes: quota as i64, usable_bytes: (quota - usage).max(0.0) as i64 };
+                let space = Space {
+                    total_bytes: quota as i64,
+                    usable_bytes: (quota - usage).max(0.0) as i64,
+                };
                 inner.give(Input::Measured(space));
             }
         });

@@ -70,7 +70,8 @@ impl BrokerHost {
     #[wasm_bindgen(js_name = resetCredentials)]
     pub fn reset_credentials(&self) -> bool {
         let mut is_reset = true;
-        self.inner.turn(|broker, now| is_reset = broker.reset_credentials(now));
+        self.inner
+            .turn(|broker, now| is_reset = broker.reset_credentials(now));
         is_reset
     }
 }

@@ -119,8 +119,13 @@ impl BrokerHost {
         if crate::args::field(&config, "prefersLongestLog").unwrap_or(false) {
             opened.meta.remove("clean-shutdown");
         }
-        let mut broker =
-            tabmq_broker::start(broker_config, opened, clock::seed(), clock::now(), clock::skew());
+        let mut broker = tabmq_broker::start(
+            broker_config,
+            opened,
+            clock::seed(),
+            clock::now(),
+            clock::skew(),
+        );
         broker.watch_senders();
         broker.set_fault_rules(faults::RULES);
         if config::has_test_profile(&config) {
@@ -164,7 +169,11 @@ impl BrokerHost {
         let (this, told) = (self.inner.this.clone(), self.inner.this.clone());
         let receive = move |lane, answer, bytes| {
             if let Some(inner) = this.upgrade() {
-                let from = Conn::Peer { broker: id, lane, outbound: answer };
+                let from = Conn::Peer {
+                    broker: id,
+                    lane,
+                    outbound: answer,
+                };
                 inner.give(Input::Frame { from, bytes });
             }
         };
@@ -174,7 +183,10 @@ impl BrokerHost {
             }
         });
         self.inner.peers.borrow_mut().insert(id, link);
-        self.each_peer_conn(id, |conn| Input::Opened { conn, host: String::new() });
+        self.each_peer_conn(id, |conn| Input::Opened {
+            conn,
+            host: String::new(),
+        });
     }
 
     /// The peer's worker has ended: closes all connections with it.
@@ -208,28 +220,51 @@ impl BrokerHost {
     ) {
         let conn = self.open_client(port, host, reached, listener);
         if must_log_in {
-            self.inner.turn(|broker, now| broker.require_login(now, conn, logins::nonce()));
+            self.inner
+                .turn(|broker, now| broker.require_login(now, conn, logins::nonce()));
         }
     }
 
-    fn open_client(&self, port: MessagePort, host: String, reached: Option<String>, listener: u8) -> Conn {
+    fn open_client(
+        &self,
+        port: MessagePort,
+        host: String,
+        reached: Option<String>,
+        listener: u8,
+    ) -> Conn {
         let this = self.inner.this.clone();
-        let conn = self.inner.clients.open(port, host.clone(), reached.is_some(), move |number, data| {
-            if let Some(inner) = this.upgrade() {
-                inner.client_message(number, data);
-            }
-        });
+        let conn = self.inner.clients.open(
+            port,
+            host.clone(),
+            reached.is_some(),
+            move |number, data| {
+                if let Some(inner) = this.upgrade() {
+                    inner.client_message(number, data);
+                }
+            },
+        );
         self.inner.give(Input::Opened { conn, host });
         if let Some(reached) = reached {
-            self.inner.broker.borrow_mut().set_listener(conn, listener, reached);
+            self.inner
+                .broker
+                .borrow_mut()
+                .set_listener(conn, listener, reached);
         }
         conn
     }
 
     /// As `advertise` and `advertiseHosts`, which stand for listener 0.
     #[wasm_bindgen(js_name = advertiseListener)]
-    pub fn advertise_listener(&self, listener: u8, ports: &JsValue, hosts: &JsValue) -> Result<(), JsValue> {
-        self.inner.broker.borrow_mut().advertise(listener, by_broker(ports)?, by_broker(hosts)?);
+    pub fn advertise_listener(
+        &self,
+        listener: u8,
+        ports: &JsValue,
+        hosts: &JsValue,
+    ) -> Result<(), JsValue> {
+        self.inner
+            .broker
+            .borrow_mut()
+            .advertise(listener, by_broker(ports)?, by_broker(hosts)?);
         Ok(())
     }
 
@@ -258,7 +293,11 @@ impl BrokerHost {
     #[wasm_bindgen(js_name = setLink)]
     pub fn set_link(&self, broker: i32, cut: bool, delay_ms: u32, loss_ratio: f64) {
         if let Some(link) = self.inner.peers.borrow().get(&BrokerId(broker)) {
-            link.set_faults(LinkFaults { cut, delay_ms, loss_ratio });
+            link.set_faults(LinkFaults {
+                cut,
+                delay_ms,
+                loss_ratio,
+            });
         }
         self.wake();
     }
@@ -293,7 +332,11 @@ impl BrokerHost {
     fn each_peer_conn(&self, broker: BrokerId, input: impl Fn(Conn) -> Input) {
         for lane in Lane::ALL {
             for outbound in [false, true] {
-                self.inner.give(input(Conn::Peer { broker, lane, outbound }));
+                self.inner.give(input(Conn::Peer {
+                    broker,
+                    lane,
+                    outbound,
+                }));
             }
         }
     }
@@ -302,7 +345,10 @@ impl BrokerHost {
 /// Reads a list of `[id, value]`.
 fn by_broker<T: FromJs>(list: &JsValue) -> Result<Vec<(BrokerId, T)>, JsValue> {
     let list: Vec<(i32, T)> = FromJs::from_js(list)?;
-    Ok(list.into_iter().map(|(id, value)| (BrokerId(id), value)).collect())
+    Ok(list
+        .into_iter()
+        .map(|(id, value)| (BrokerId(id), value))
+        .collect())
 }
 
 /// True for the events that go to the page at the end of their turn.
@@ -311,7 +357,9 @@ fn is_urgent(event: &ClusterEvent) -> bool {
         // A test whose client was cut off may close the cluster at once, and the warning would be lost.
         ClusterEvent::ConnectionRefused { .. } => true,
         // The start of a cluster or a broker waits for these.
-        ClusterEvent::ControllerActive { .. } | ClusterEvent::BrokerState { state: "running" } => true,
+        ClusterEvent::ControllerActive { .. } | ClusterEvent::BrokerState { state: "running" } => {
+            true
+        }
         // The controller's view of that start must not arrive after the broker's.
         ClusterEvent::BrokerUnfenced { .. } => true,
         // The cluster's model should know of a change when its call resolves.
@@ -319,14 +367,24 @@ fn is_urgent(event: &ClusterEvent) -> bool {
         | ClusterEvent::PartitionsCreated { .. }
         | ClusterEvent::TopicDeleted { .. } => true,
         // The package's consumers join again when they hear of it, before their next heartbeat.
-        ClusterEvent::GroupState { state: "PreparingRebalance" | "Assigning" | "Reconciling", .. } => true,
+        ClusterEvent::GroupState {
+            state: "PreparingRebalance" | "Assigning" | "Reconciling",
+            ..
+        } => true,
         _ => false,
     }
 }
 
 impl Inner {
     fn give(&self, input: Input) {
-        let is_housekeeping = matches!(input, Input::Tick | Input::Frame { from: Conn::Peer { .. }, .. });
+        let is_housekeeping = matches!(
+            input,
+            Input::Tick
+                | Input::Frame {
+                    from: Conn::Peer { .. },
+                    ..
+                }
+        );
         self.is_active.set(self.is_active.get() || !is_housekeeping);
         self.turn(|broker, now| broker.handle(now, input));
     }
@@ -339,12 +397,15 @@ impl Inner {
         let begun = if counts_time { clock::now_ms() } else { 0.0 };
         self.broker.borrow_mut().set_skew(clock::skew());
         handle(&mut self.broker.borrow_mut(), clock::now());
-        self.trimming.advance(&mut self.broker.borrow_mut(), clock::now());
+        self.trimming
+            .advance(&mut self.broker.borrow_mut(), clock::now());
         self.creations.follow(&self.broker.borrow(), &self.page);
         self.carry_out();
         if counts_time {
             let took = Duration::from_secs_f64((clock::now_ms() - begun).max(0.0) / 1000.0);
-            self.broker.borrow_mut().handle(clock::now(), Input::Worked(took));
+            self.broker
+                .borrow_mut()
+                .handle(clock::now(), Input::Worked(took));
             self.carry_out();
         }
     }
@@ -376,7 +437,8 @@ impl Inner {
                 Output::Event(ClusterEvent::ReadyToStop) => self.stopping.set(true),
                 Output::Event(event) => {
                     self.is_active.set(true);
-                    self.producer_hosts.follow(&event, &self.broker.borrow(), &self.page);
+                    self.producer_hosts
+                        .follow(&event, &self.broker.borrow(), &self.page);
                     let coded = self.broker.borrow().code_of(&event);
                     has_urgent_event |= is_urgent(&event);
                     self.page.push_event(now, event, coded);
@@ -390,7 +452,8 @@ impl Inner {
         if has_urgent_event {
             self.page.flush_events();
         }
-        self.clients.report_read(|conn| self.broker.borrow().is_behind(conn));
+        self.clients
+            .report_read(|conn| self.broker.borrow().is_behind(conn));
         self.run_io();
         self.schedule_events();
         self.schedule_metrics(now);
@@ -410,7 +473,11 @@ impl Inner {
                     self.broker.borrow_mut().handle(clock::now(), taken);
                 }
             }
-            Conn::Peer { broker, lane, outbound } => {
+            Conn::Peer {
+                broker,
+                lane,
+                outbound,
+            } => {
                 let link = self.peers.borrow().get(&broker).cloned();
                 if let Some(link) = link {
                     link.send(lane, !outbound, bytes);
@@ -432,7 +499,8 @@ impl Inner {
         if self.is_active.take() {
             self.reports_until.set(now + RATES_WINDOW);
         }
-        let is_due = now < self.reports_until.get() || now >= self.reported_at.get() + IDLE_METRICS_EVERY;
+        let is_due =
+            now < self.reports_until.get() || now >= self.reported_at.get() + IDLE_METRICS_EVERY;
         if is_due && !self.metrics_scheduled.replace(true) {
             self.after(METRICS_EVERY_MS, Inner::report_metrics);
         }
@@ -441,7 +509,11 @@ impl Inner {
     fn report_metrics(&self) {
         self.metrics_scheduled.set(false);
         self.reported_at.set(clock::now());
-        if self.reports.replace(self.reports.get() + 1).is_multiple_of(REPORTS_A_MEASUREMENT) {
+        if self
+            .reports
+            .replace(self.reports.get() + 1)
+            .is_multiple_of(REPORTS_A_MEASUREMENT)
+        {
             self.measure();
         }
         self.page.post_metrics(&self.broker.borrow());

@@ -44,7 +44,10 @@ pub enum Fence {
 
 impl Page {
     pub fn new(post: Function) -> Page {
-        Page { post, events: RefCell::default() }
+        Page {
+            post,
+            events: RefCell::default(),
+        }
     }
 
     /// Keeps an event until the next `flush_events`.
@@ -63,7 +66,8 @@ impl Page {
         let mut buffer = self.events.borrow_mut();
         buffer.scheduled = false;
         if buffer.has_discrete || now >= buffer.paused_until {
-            let pause_ms = (2 * buffer.latest.len().saturating_sub(EVENTS_AT_ONCE)).min(PAUSE_MS_MAX);
+            let pause_ms =
+                (2 * buffer.latest.len().saturating_sub(EVENTS_AT_ONCE)).min(PAUSE_MS_MAX);
             buffer.paused_until = now + Duration::from_millis(pause_ms as u64);
             drop(buffer);
             self.flush_events();
@@ -76,13 +80,20 @@ impl Page {
         for (at, event, coded) in events {
             // Cannot fail: an event has only numbers, strings and lists.
             if let Ok(value) = serde_wasm_bindgen::to_value(&event) {
-                let _ =
-                    Reflect::set(&value, &name("at"), &JsValue::from_f64(crate::clock::date(at).0 as f64));
+                let _ = Reflect::set(
+                    &value,
+                    &name("at"),
+                    &JsValue::from_f64(crate::clock::date(at).0 as f64),
+                );
                 if event.state_key().is_some() {
                     let _ = Reflect::set(&value, &name("frequent"), &JsValue::TRUE);
                 }
                 if let Some(coded) = coded {
-                    let _ = Reflect::set(&value, &"coded".into(), &crate::client::coded_object(&coded));
+                    let _ = Reflect::set(
+                        &value,
+                        &"coded".into(),
+                        &crate::client::coded_object(&coded),
+                    );
                 }
                 list.push(&value);
             }
@@ -90,7 +101,8 @@ impl Page {
         if list.length() > 0 {
             let message = message("events");
             let _ = Reflect::set(&message, &"events".into(), &list);
-            let memory = JsValue::from_f64(core::arch::wasm32::memory_size::<0>() as f64 * PAGE_BYTES);
+            let memory =
+                JsValue::from_f64(core::arch::wasm32::memory_size::<0>() as f64 * PAGE_BYTES);
             let _ = Reflect::set(&message, &"memoryBytes".into(), &memory);
             self.post(&message);
         }
@@ -104,8 +116,20 @@ impl Page {
             requests: SortedMap<&'static str, RequestStats>,
             producers: Vec<&'a Sender>,
         }
-        let MetricsReport { meters, gauges, requests } = broker.metrics();
-        self.post_report("metrics", &Report { meters, gauges, requests, producers: broker.senders() });
+        let MetricsReport {
+            meters,
+            gauges,
+            requests,
+        } = broker.metrics();
+        self.post_report(
+            "metrics",
+            &Report {
+                meters,
+                gauges,
+                requests,
+                producers: broker.senders(),
+            },
+        );
     }
 
     pub fn post_report(&self, kind: &str, report: &impl Serialize) {
@@ -155,7 +179,10 @@ pub fn report_panics(post: Function) {
     std::panic::set_hook(Box::new(|info| {
         let message = message("crashed");
         let _ = Reflect::set(&message, &"reason".into(), &info.to_string().into());
-        PAGE.with_borrow(|page| page.as_ref().map(|post| post.call1(&JsValue::NULL, &message)));
+        PAGE.with_borrow(|page| {
+            page.as_ref()
+                .map(|post| post.call1(&JsValue::NULL, &message))
+        });
     }));
 }
 

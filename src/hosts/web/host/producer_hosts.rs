@@ -15,7 +15,8 @@ use super::page::Page;
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = setEndedHosts, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = setEndedHosts))]
 pub fn set_ended_hosts(host: &BrokerHost, hosts: Vec<String>) {
-    host.inner.turn(|broker, now| tabmq_broker::set_ended_hosts(broker, now, hosts));
+    host.inner
+        .turn(|broker, now| tabmq_broker::set_ended_hosts(broker, now, hosts));
 }
 
 /// Tells the page once of each tab or worker that has an open transaction.
@@ -27,7 +28,11 @@ pub struct HostReport {
 impl HostReport {
     /// A coordinator also emits this event for each transaction that it has loaded.
     pub fn follow(&self, event: &ClusterEvent, broker: &Broker, page: &Page) {
-        if let ClusterEvent::TransactionState { id, state: "Ongoing", .. } = event
+        if let ClusterEvent::TransactionState {
+            id,
+            state: "Ongoing",
+            ..
+        } = event
             && let Some(host) = producer_host(broker, id)
             && self.reported.borrow_mut().insert(host.to_owned())
         {

@@ -17,7 +17,11 @@ impl FromJs for Probe {
             topic_id: TopicId(field(value, "topicId")?),
             partition: PartitionIndex(field(value, "partition")?),
         };
-        Ok(Probe::new(log, Offset(field(value, "from")?), field(value, "readCommitted")?))
+        Ok(Probe::new(
+            log,
+            Offset(field(value, "from")?),
+            field(value, "readCommitted")?,
+        ))
     }
 }
 
@@ -34,7 +38,8 @@ pub fn progress_of(
     let mut progress = None;
 
     host.inner.on_turn.take();
-    host.inner.turn(|broker, now| progress = Some(tabmq_broker::progress(broker, now, &probes)));
+    host.inner
+        .turn(|broker, now| progress = Some(tabmq_broker::progress(broker, now, &probes)));
     host.inner.on_turn.set(on_turn);
 
     Ok(progress.serialize(&serde_wasm_bindgen::Serializer::json_compatible())?)

@@ -11,6 +11,9 @@ impl Inner {
         let (mut broker, peers) = (self.broker.borrow_mut(), self.peers.borrow());
         let is_idle = broker.is_idle(now) && peers.values().all(|link| link.is_sound());
         peers.values().for_each(|link| link.tell_idle(is_idle));
-        broker.set_asleep(now, is_idle && peers.values().all(|link| link.is_peer_idle()));
+        broker.set_asleep(
+            now,
+            is_idle && peers.values().all(|link| link.is_peer_idle()),
+        );
     }
 }

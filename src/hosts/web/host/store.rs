@@ -41,21 +41,30 @@ pub enum Store {
 
 impl Store {
     /// Opens the `database` or the `files` of a broker's config, or else the memory, up to `memoryBytes`.
-    pub async fn of_config(config: &JsValue, reserve: Option<Reserve>) -> Result<(Store, Opened), Coded> {
-        let not_opened =
-            |error: IoError| coded!("storageNotOpened", "storage can't be opened").because(error.coded());
+    pub async fn of_config(
+        config: &JsValue,
+        reserve: Option<Reserve>,
+    ) -> Result<(Store, Opened), Coded> {
+        let not_opened = |error: IoError| {
+            coded!("storageNotOpened", "storage can't be opened").because(error.coded())
+        };
         let number = |name| field::<f64>(config, name).ok();
         let files = Reflect::get(config, &"files".into()).unwrap_or_default();
-        let is_only_voter =
-            field::<Vec<i32>>(config, "voters").ok() == field(config, "nodeId").ok().map(|id| vec![id]);
+        let is_only_voter = field::<Vec<i32>>(config, "voters").ok()
+            == field(config, "nodeId").ok().map(|id| vec![id]);
         let store = if let Ok(name) = field::<String>(config, "database") {
             let db = match number("ownerEpoch") {
                 Some(epoch) => IndexedDb::open_as_owner(&name, epoch, reserve).await,
                 None => IndexedDb::open(&name).await,
             };
-            Store::IndexedDb(Box::new(db.inspect(IndexedDb::begin_opening).map_err(not_opened)?))
+            Store::IndexedDb(Box::new(
+                db.inspect(IndexedDb::begin_opening).map_err(not_opened)?,
+            ))
         } else if files.is_object() {
-            let folder = Folder::inspect(Box::new(files.unchecked_into::<BrokerFiles>()), is_only_voter);
+            let folder = Folder::inspect(
+                Box::new(files.unchecked_into::<BrokerFiles>()),
+                is_only_voter,
+            );
             Store::Folder(Box::new(folder.map_err(not_opened)?.into()))
         } else {
             let memory = MEMORY.with(Rc::clone);
@@ -64,11 +73,16 @@ impl Store {
             Store::Memory(memory)
         };
         let mut metadata = is_only_voter.then(StoredMetadata::default);
-        let mut note =
-            |log, chunks: &[_]| metadata.iter_mut().for_each(|metadata| metadata.note(log, chunks));
+        let mut note = |log, chunks: &[_]| {
+            metadata
+                .iter_mut()
+                .for_each(|metadata| metadata.note(log, chunks))
+        };
         let mut opened = open_logs_with(&store, clock::skew().date(clock::now()), &mut note)
             .await
-            .map_err(|error| coded!("storageNotRead", "storage can't be read").because(error.coded()))?;
+            .map_err(|error| {
+                coded!("storageNotRead", "storage can't be read").because(error.coded())
+            })?;
         if let Store::IndexedDb(db) = &store {
             db.end_opening(&mut opened);
         }

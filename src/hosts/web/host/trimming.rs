@@ -19,7 +19,8 @@ use crate::args::field;
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = listLogs))]
 pub fn list_logs(host: &BrokerHost) -> Result<JsValue, JsValue> {
     let mut list = None;
-    host.inner.turn(|broker, now| list = Some(tabmq_broker::list_logs(broker, now)));
+    host.inner
+        .turn(|broker, now| list = Some(tabmq_broker::list_logs(broker, now)));
     Ok(list.serialize(&serde_wasm_bindgen::Serializer::json_compatible())?)
 }
 
@@ -41,7 +42,11 @@ pub fn trim_logs(
         trims.push(Trim::new(log, Offset(field(start, "offset")?), is_reset));
     }
 
-    host.inner.trimming.calls.borrow_mut().push(Call { trims, done });
+    host.inner
+        .trimming
+        .calls
+        .borrow_mut()
+        .push(Call { trims, done });
     host.inner.turn(|broker, now| {
         if is_reset {
             end_delays(broker, now);

@@ -23,9 +23,16 @@ pub async fn read_catalog(name: String) -> Result<Option<String>, JsValue> {
     let value = reopening(async || {
         let database = open_without_logs(&name).await?;
         let result = read(&database).await;
-        let is_closed = result.is_err() && database.transaction(&[META], TransactionMode::ReadOnly).is_err();
+        let is_closed = result.is_err()
+            && database
+                .transaction(&[META], TransactionMode::ReadOnly)
+                .is_err();
         database.close();
-        if is_closed { Ok(None) } else { result.map(Some) }
+        if is_closed {
+            Ok(None)
+        } else {
+            result.map(Some)
+        }
     })
     .await?;
     Ok(value.map(|value| String::from_utf8_lossy(&bytes_of(&value)).into_owned()))
@@ -37,9 +44,13 @@ pub async fn read_catalog(name: String) -> Result<Option<String>, JsValue> {
 pub async fn write_catalog(name: String, text: String, epoch: f64) -> Result<(), JsValue> {
     change(&name, async |store| {
         if last_owner(store).await? > epoch {
-            return Err(IoError::Other("another tab has taken the cluster over".to_owned()));
+            return Err(IoError::Other(
+                "another tab has taken the cluster over".to_owned(),
+            ));
         }
-        answer(store.put(&value_of(text.as_bytes()), Some(&KEY.into()))).await.map(drop)
+        answer(store.put(&value_of(text.as_bytes()), Some(&KEY.into())))
+            .await
+            .map(drop)
     })
     .await
 }
@@ -58,7 +69,10 @@ pub async fn begin_ownership(name: String) -> Result<f64, JsValue> {
 }
 
 async fn last_owner(store: &Store) -> Result<f64, IoError> {
-    Ok(answer(store.get(JsValue::from(OWNER))).await?.and_then(|last| last.as_f64()).unwrap_or(0.0))
+    Ok(answer(store.get(JsValue::from(OWNER)))
+        .await?
+        .and_then(|last| last.as_f64())
+        .unwrap_or(0.0))
 }
 
 async fn answer<T>(
@@ -74,28 +88,53 @@ async fn reopening<T>(run: impl AsyncFn() -> Result<Option<T>, IoError>) -> Resu
             return Ok(result);
         }
     }
-    Err(js_error(IoError::Other("the browser keeps closing the database".to_owned())))
+    Err(js_error(IoError::Other(
+        "the browser keeps closing the database".to_owned(),
+    )))
 }
 
 async fn read(database: &Rexie) -> Result<Option<JsValue>, IoError> {
-    let transaction = database.transaction(&[META], TransactionMode::ReadOnly).map_err(io_error)?;
-    let value = transaction.store(META).map_err(io_error)?.get(KEY.into()).await.map_err(io_error)?;
-    if transaction.done().await.map_err(io_error)?.is_aborted() { Err(why(None)) } else { Ok(value) }
+    let transaction = database
+        .transaction(&[META], TransactionMode::ReadOnly)
+        .map_err(io_error)?;
+    let value = transaction
+        .store(META)
+        .map_err(io_error)?
+        .get(KEY.into())
+        .await
+        .map_err(io_error)?;
+    if transaction.done().await.map_err(io_error)?.is_aborted() {
+        Err(why(None))
+    } else {
+        Ok(value)
+    }
 }
 
 /// Runs `work` in one transaction that writes, and again if the browser closes the connection meanwhile.
-async fn change<T>(name: &str, work: impl AsyncFn(&Store) -> Result<T, IoError>) -> Result<T, JsValue> {
+async fn change<T>(
+    name: &str,
+    work: impl AsyncFn(&Store) -> Result<T, IoError>,
+) -> Result<T, JsValue> {
     reopening(async || {
         let database = open_for_writes(name).await?;
         let result = write(&database, &work).await;
-        let is_closed = result.is_err() && database.transaction(&[META], TransactionMode::ReadOnly).is_err();
+        let is_closed = result.is_err()
+            && database
+                .transaction(&[META], TransactionMode::ReadOnly)
+                .is_err();
         if matches!(result, Err(IoError::QuotaExceeded)) {
             // As `Connection::recount`.
-            let _ =
-                write(&database, &async |store: &Store| answer(store.delete(JsValue::from(0))).await).await;
+            let _ = write(&database, &async |store: &Store| {
+                answer(store.delete(JsValue::from(0))).await
+            })
+            .await;
         }
         database.close();
-        if is_closed { Ok(None) } else { result.map(Some) }
+        if is_closed {
+            Ok(None)
+        } else {
+            result.map(Some)
+        }
     })
     .await
 }
@@ -104,7 +143,9 @@ async fn write<T>(
     database: &Database,
     work: &impl AsyncFn(&Store) -> Result<T, IoError>,
 ) -> Result<T, IoError> {
-    let transaction = database.transaction(&[META], TransactionMode::ReadWrite).map_err(io_error)?;
+    let transaction = database
+        .transaction(&[META], TransactionMode::ReadWrite)
+        .map_err(io_error)?;
     let store = transaction.object_store(META).map_err(io_error)?;
     let result = work(&store).await?;
     if transaction.await.map_err(io_error)?.is_aborted() {

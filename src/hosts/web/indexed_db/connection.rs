@@ -107,7 +107,10 @@ impl Connection {
                 // Firefox lets the next transaction only delete, and would refuse its writes with another error.
                 self.recount().await;
             }
-            if outcome.is_ok() || attempts == ATTEMPTS_MAX || self.begin(stores, Mode::Read).is_some() {
+            if outcome.is_ok()
+                || attempts == ATTEMPTS_MAX
+                || self.begin(stores, Mode::Read).is_some()
+            {
                 return outcome;
             }
         }
@@ -116,8 +119,11 @@ impl Connection {
     /// Makes the browser count again what is stored, with a transaction that deletes nothing. The quota never refuses that.
     pub async fn recount(&self) {
         let mode = Mode::Write { strict: false };
-        let Some(transaction) = self.begin(&[META], mode) else { return };
-        let mut delete = |transaction: &IdbTransaction| store_in(transaction, META)?.delete(&0.into());
+        let Some(transaction) = self.begin(&[META], mode) else {
+            return;
+        };
+        let mut delete =
+            |transaction: &IdbTransaction| store_in(transaction, META)?.delete(&0.into());
         // If it fails, so does the next write.
         let _ = complete(&transaction, mode, false, &mut delete).await;
     }
@@ -128,16 +134,26 @@ impl Connection {
     }
 
     /// Begins a transaction. If the browser has closed the connection, opens it again once.
-    async fn transaction(&self, stores: &[&'static str], mode: Mode) -> Result<IdbTransaction, IoError> {
+    async fn transaction(
+        &self,
+        stores: &[&'static str],
+        mode: Mode,
+    ) -> Result<IdbTransaction, IoError> {
         if let Some(transaction) = self.begin(stores, mode) {
             return Ok(transaction);
         }
         let open = open(&self.name, false).await?;
         let own_rows = self.own_rows.borrow().clone();
         if let Some(range) = own_rows {
-            let transaction = begin(&open.database, &[META], Mode::Read).map_err(|error| thrown(&error))?;
-            let mut ask = |transaction: &IdbTransaction| store_in(transaction, META)?.get_key(&range);
-            if complete(&transaction, Mode::Read, false, &mut ask).await?.result() == Ok(JsValue::UNDEFINED) {
+            let transaction =
+                begin(&open.database, &[META], Mode::Read).map_err(|error| thrown(&error))?;
+            let mut ask =
+                |transaction: &IdbTransaction| store_in(transaction, META)?.get_key(&range);
+            if complete(&transaction, Mode::Read, false, &mut ask)
+                .await?
+                .result()
+                == Ok(JsValue::UNDEFINED)
+            {
                 return Err(IoError::Deleted);
             }
         }
@@ -148,7 +164,10 @@ impl Connection {
 
     /// `None` if the connection is closed.
     fn begin(&self, stores: &[&'static str], mode: Mode) -> Option<IdbTransaction> {
-        self.open.borrow().as_ref().and_then(|open| begin(&open.database, stores, mode).ok())
+        self.open
+            .borrow()
+            .as_ref()
+            .and_then(|open| begin(&open.database, stores, mode).ok())
     }
 }
 
@@ -161,7 +180,11 @@ async fn complete<T>(
     requests: &mut impl FnMut(&IdbTransaction) -> Result<T, JsValue>,
 ) -> Result<T, IoError> {
     let reads = matches!(mode, Mode::Read | Mode::ReadEach);
-    let _pending = Pending::begin(if reads { "IndexedDB read" } else { "IndexedDB write" });
+    let _pending = Pending::begin(if reads {
+        "IndexedDB read"
+    } else {
+        "IndexedDB write"
+    });
     let (sender, ended) = oneshot::channel();
     let sender = RefCell::new(Some(sender));
     let (watched, mut failure) = (transaction.clone(), None::<DomException>);
@@ -172,7 +195,9 @@ async fn complete<T>(
                 event.prevent_default();
                 let request = event.target().map(JsCast::unchecked_into::<IdbRequest>);
                 let error = request.and_then(|request| request.error().ok()?);
-                failure = failure.take().or(error.filter(|error| error.name() != "AbortError"));
+                failure = failure
+                    .take()
+                    .or(error.filter(|error| error.name() != "AbortError"));
                 return;
             }
             // After a value that it could not read, Chromium finishes the other requests, and then aborts without a message.
@@ -192,7 +217,13 @@ async fn complete<T>(
     // `commit` saves a round trip after the last request. Not for reads: Chromium 156 never ends a read transaction if
     // `commit` is called before it has read a value that has its own file.
     let tell = tells && matches!(mode, Mode::Write { .. });
-    let told = |made| if tell { transaction.commit().map(|()| made) } else { Ok(made) };
+    let told = |made| {
+        if tell {
+            transaction.commit().map(|()| made)
+        } else {
+            Ok(made)
+        }
+    };
     let made = match requests(transaction).and_then(told) {
         Ok(made) => made,
         Err(error) => {
@@ -219,13 +250,21 @@ fn begin(db: &IdbDatabase, stores: &[&'static str], mode: Mode) -> Result<IdbTra
         Mode::Write { strict: true } | Mode::Guarded { strict: true } => ("readwrite", "strict"),
         Mode::Change => ("readwrite", "relaxed"),
     };
-    options.unchecked_ref::<Direct>().set_durability(name(durability));
-    db.unchecked_ref::<Direct>().transaction(names, name(mode), options)
+    options
+        .unchecked_ref::<Direct>()
+        .set_durability(name(durability));
+    db.unchecked_ref::<Direct>()
+        .transaction(names, name(mode), options)
 }
 
 /// As `object_store`, for the requests of each write.
-pub fn store_in(transaction: &IdbTransaction, store: &'static str) -> Result<IdbObjectStore, JsValue> {
-    transaction.unchecked_ref::<Direct>().object_store(name(store))
+pub fn store_in(
+    transaction: &IdbTransaction,
+    store: &'static str,
+) -> Result<IdbObjectStore, JsValue> {
+    transaction
+        .unchecked_ref::<Direct>()
+        .object_store(name(store))
 }
 
 #[wasm_bindgen]
@@ -251,7 +290,9 @@ async fn open(name: &str, may_create: bool) -> Result<Open, IoError> {
     let _pending = Pending::begin("IndexedDB open");
     let factory = Reflect::get(&js_sys::global(), &JsValue::from_str("indexedDB"));
     let factory: IdbFactory = factory.map_err(|error| thrown(&error))?.unchecked_into();
-    let request: IdbOpenDbRequest = factory.open_with_u32(name, VERSION).map_err(|error| thrown(&error))?;
+    let request: IdbOpenDbRequest = factory
+        .open_with_u32(name, VERSION)
+        .map_err(|error| thrown(&error))?;
     let (sender, ended) = oneshot::channel();
     let sender = RefCell::new(Some(sender));
     let on_end = Closure::<dyn FnMut(Event)>::new(move |event: Event| {
@@ -263,22 +304,27 @@ async fn open(name: &str, may_create: bool) -> Result<Open, IoError> {
     request.set_onerror(Some(on_end.as_ref().unchecked_ref()));
     let gone = Rc::new(Cell::new(false));
     let (upgraded, is_gone) = (request.clone(), Rc::clone(&gone));
-    let on_upgrade = Closure::<dyn FnMut(IdbVersionChangeEvent)>::new(move |event: IdbVersionChangeEvent| {
-        let Some(transaction) = upgraded.transaction() else { return };
-        let found = event.old_version() as u32;
-        is_gone.set(found == 0 && !may_create);
-        let database = upgraded.result().map(JsCast::unchecked_into::<IdbDatabase>);
-        let migrated = database.and_then(|database| migrate(&database, &transaction, found));
-        if is_gone.get() || migrated.is_err() {
-            // Undoes the migration, and makes opening fail.
-            let _ = transaction.abort();
-        }
-    });
+    let on_upgrade =
+        Closure::<dyn FnMut(IdbVersionChangeEvent)>::new(move |event: IdbVersionChangeEvent| {
+            let Some(transaction) = upgraded.transaction() else {
+                return;
+            };
+            let found = event.old_version() as u32;
+            is_gone.set(found == 0 && !may_create);
+            let database = upgraded.result().map(JsCast::unchecked_into::<IdbDatabase>);
+            let migrated = database.and_then(|database| migrate(&database, &transaction, found));
+            if is_gone.get() || migrated.is_err() {
+                // Undoes the migration, and makes opening fail.
+                let _ = transaction.abort();
+            }
+        });
     request.set_onupgradeneeded(Some(on_upgrade.as_ref().unchecked_ref()));
     match ended.await {
         Ok(true) => {
-            let database: IdbDatabase =
-                request.result().map(JsCast::unchecked_into).map_err(|error| thrown(&error))?;
+            let database: IdbDatabase = request
+                .result()
+                .map(JsCast::unchecked_into)
+                .map_err(|error| thrown(&error))?;
             Ok(watched(database))
         }
         _ if gone.get() => Err(IoError::Deleted),
@@ -291,21 +337,35 @@ async fn open(name: &str, may_create: bool) -> Result<Open, IoError> {
 pub(super) async fn open_without_logs(name: &str) -> Result<Rexie, IoError> {
     let _pending = Pending::begin("IndexedDB open");
     let stores = STORES.into_iter().map(rexie::ObjectStore::new);
-    let builder = stores.fold(Rexie::builder(name).version(VERSION), RexieBuilder::add_object_store);
-    builder.build().await.map_err(|error| not_opened(name, error))
+    let builder = stores.fold(
+        Rexie::builder(name).version(VERSION),
+        RexieBuilder::add_object_store,
+    );
+    builder
+        .build()
+        .await
+        .map_err(|error| not_opened(name, error))
 }
 
 /// As `open_without_logs`, but with idb, on which rexie is built. rexie doesn't say why a transaction was aborted, and
 /// hides its connection.
 pub(super) async fn open_for_writes(name: &str) -> Result<Database, IoError> {
     let stores = STORES.into_iter().map(ObjectStore::builder);
-    let builder = stores.fold(Database::builder(name).version(VERSION), DatabaseBuilder::add_object_store);
-    builder.build().await.map_err(|error| not_opened(name, error.into()))
+    let builder = stores.fold(
+        Database::builder(name).version(VERSION),
+        DatabaseBuilder::add_object_store,
+    );
+    builder
+        .build()
+        .await
+        .map_err(|error| not_opened(name, error.into()))
 }
 
 fn not_opened(name: &str, error: rexie::Error) -> IoError {
     match error {
-        rexie::Error::IdbError(idb::Error::DomException(exception)) => refused(name, Some(exception)),
+        rexie::Error::IdbError(idb::Error::DomException(exception)) => {
+            refused(name, Some(exception))
+        }
         error => io_error(error),
     }
 }
@@ -320,9 +380,13 @@ fn watched(database: IdbDatabase) -> Open {
     // A migration by a newer tabmq and a deletion both wait until this connection is closed. A deletion can't be refused:
     // if it had to wait, it would later delete the records that were acknowledged in the meantime.
     let closing = database.clone();
-    let on_version_change = Closure::<dyn FnMut(IdbVersionChangeEvent)>::new(move |_| closing.close());
+    let on_version_change =
+        Closure::<dyn FnMut(IdbVersionChangeEvent)>::new(move |_| closing.close());
     database.set_onversionchange(Some(on_version_change.as_ref().unchecked_ref()));
-    Open { database, _on_version_change: on_version_change }
+    Open {
+        database,
+        _on_version_change: on_version_change,
+    }
 }
 
 /// Why a database can't be opened.

@@ -56,7 +56,11 @@ impl Stores {
             let all = |name| Listing::of(&transaction.object_store(name)?, &JsValue::UNDEFINED, 0);
             Ok([all(META)?, all(SEGMENTS)?])
         };
-        let stores = match self.connection.transact(&[META, SEGMENTS], Mode::Read, requests).await {
+        let stores = match self
+            .connection
+            .transact(&[META, SEGMENTS], Mode::Read, requests)
+            .await
+        {
             Ok([meta, segments]) => [meta.lists()?, segments.lists()?],
             Err(_) => [
                 self.unreadable.all(&self.connection, META).await?,
@@ -69,7 +73,10 @@ impl Stores {
                 if let Some(key) = key.as_string() {
                     inventory.meta.insert(key, bytes_of(&value));
                 } else if let Some((log, base)) = log_key(&key) {
-                    inventory.rows.entry(log).or_default().push(SegmentRow { base, bytes: bytes_of(&value) });
+                    inventory.rows.entry(log).or_default().push(SegmentRow {
+                        base,
+                        bytes: bytes_of(&value),
+                    });
                 } else if !value.is_null() {
                     inline_owner = key.unchecked_ref::<Array>().get(0).as_f64();
                 }
@@ -87,10 +94,18 @@ impl Stores {
         // One listing covers many small logs. After its end, each gap between two known logs takes a request.
         let limit = LISTED_KEYS_EACH * (inventory.rows.len() as u32 + 1);
         let list = |transaction: &IdbTransaction| {
-            transaction.object_store(CHUNKS)?.get_all_keys_with_key_and_limit(&JsValue::UNDEFINED, limit)
+            transaction
+                .object_store(CHUNKS)?
+                .get_all_keys_with_key_and_limit(&JsValue::UNDEFINED, limit)
         };
-        let keys = self.connection.transact(&[CHUNKS], Mode::Read, list).await?;
-        let keys: Array = keys.result().map_err(|error| thrown(&error))?.unchecked_into();
+        let keys = self
+            .connection
+            .transact(&[CHUNKS], Mode::Read, list)
+            .await?;
+        let keys: Array = keys
+            .result()
+            .map_err(|error| thrown(&error))?
+            .unchecked_into();
         let mut last = None;
         for (log, _) in keys.iter().filter_map(|key| log_key(&key)) {
             inventory.rows.entry(*last.insert(log)).or_default();
@@ -99,8 +114,12 @@ impl Stores {
             return Ok(());
         }
         let last = last.map(|log| log.to_string()).unwrap_or_default();
-        let mut known: Vec<String> =
-            inventory.rows.keys().map(LogId::to_string).filter(|log| *log > last).collect();
+        let mut known: Vec<String> = inventory
+            .rows
+            .keys()
+            .map(LogId::to_string)
+            .filter(|log| *log > last)
+            .collect();
         known.extend([last, char::MAX.to_string()]);
         known.sort_unstable();
         let mut gaps: Vec<(String, &String)> = known.iter().cloned().zip(&known[1..]).collect();
@@ -108,16 +127,25 @@ impl Stores {
             let requests = |transaction: &IdbTransaction| {
                 let chunks = transaction.object_store(CHUNKS)?;
                 let first_in = |(after, before): &(String, &String)| {
-                    chunks.get_key(&between_logs(after, before).map_err(|error| text(&error))?.into())
+                    chunks.get_key(
+                        &between_logs(after, before)
+                            .map_err(|error| text(&error))?
+                            .into(),
+                    )
                 };
                 gaps.iter().map(first_in).collect::<Result<Vec<_>, _>>()
             };
-            let requests = self.connection.transact(&[CHUNKS], Mode::Read, requests).await?;
+            let requests = self
+                .connection
+                .transact(&[CHUNKS], Mode::Read, requests)
+                .await?;
             for ((after, before), request) in std::mem::take(&mut gaps).into_iter().zip(requests) {
-                if let Some((log, _)) = log_key(&request.result().map_err(|error| thrown(&error))?) {
+                if let Some((log, _)) = log_key(&request.result().map_err(|error| thrown(&error))?)
+                {
                     inventory.rows.entry(log).or_default();
                     gaps.extend(
-                        Some((log.to_string(), before)).filter(|(log, _)| *log > after && log < before),
+                        Some((log.to_string(), before))
+                            .filter(|(log, _)| *log > after && log < before),
                     );
                 }
             }
@@ -137,11 +165,20 @@ impl Database for Stores {
                 include(&mut stores, SEGMENTS);
             }
         }
-        let (mut mode, mut inline, mut tidies) = (Mode::Write { strict: commit.flush }, None, false);
+        let (mut mode, mut inline, mut tidies) = (
+            Mode::Write {
+                strict: commit.flush,
+            },
+            None,
+            false,
+        );
         if let Some(turns) = &self.turns {
             turns.prepare(&self.connection).await?;
             mode = turns.mode(commit.flush);
-            inline = self.inline.entry_of(commit).filter(|_| !turns.need_tidying());
+            inline = self
+                .inline
+                .entry_of(commit)
+                .filter(|_| !turns.need_tidying());
             let follows_inline = !self.inline.is_empty() && stores.contains(&JOURNAL);
             tidies = inline.is_none() && (turns.need_tidying() || follows_inline);
         }
@@ -163,15 +200,22 @@ impl Database for Stores {
                 self.inline.put(transaction)?;
             }
             for (key, value) in &commit.meta {
-                transaction.object_store(META)?.put_with_key(&value_of(value), &JsValue::from_str(key))?;
+                transaction
+                    .object_store(META)?
+                    .put_with_key(&value_of(value), &JsValue::from_str(key))?;
             }
             if inline.is_none() {
-                commit.changes.iter().try_for_each(|change| request(transaction, change))?;
+                commit
+                    .changes
+                    .iter()
+                    .try_for_each(|change| request(transaction, change))?;
             }
             if abort { transaction.abort() } else { Ok(()) }
         };
         let outcome = self.connection.transact(&stores, mode, requests).await;
-        let Some(turns) = &self.turns else { return outcome };
+        let Some(turns) = &self.turns else {
+            return outcome;
+        };
         turns.taken(&self.connection, outcome, tidies).await?;
         match inline {
             Some(entry) => self.inline.push(entry),
@@ -204,7 +248,11 @@ impl Database for Intact<'_> {
 
     /// The reads share transactions until each is complete.
     async fn read(&self, reads: &[Read]) -> Result<Vec<Vec<Chunk>>, IoError> {
-        let Stores { connection, row_sizes, .. } = self.0;
+        let Stores {
+            connection,
+            row_sizes,
+            ..
+        } = self.0;
         let (mut stores, mut readings) = (Vec::new(), Vec::new());
         for read in reads {
             include(&mut stores, store_of(read.log));
@@ -212,12 +260,16 @@ impl Database for Intact<'_> {
         }
         while readings.iter().any(Reading::wants_more) {
             let requests = |transaction: &IdbTransaction| {
-                readings.iter_mut().try_for_each(|reading| reading.ask(transaction))
+                readings
+                    .iter_mut()
+                    .try_for_each(|reading| reading.ask(transaction))
             };
             connection.transact(&stores, Mode::Read, requests).await?;
             readings.iter_mut().try_for_each(Reading::take)?;
         }
-        row_sizes.borrow_mut().extend(readings.iter().filter_map(Reading::row_size));
+        row_sizes
+            .borrow_mut()
+            .extend(readings.iter().filter_map(Reading::row_size));
         Ok(readings.into_iter().map(Reading::finish).collect())
     }
 }
@@ -245,7 +297,8 @@ fn request(transaction: &IdbTransaction, change: &Change) -> Result<(), JsValue>
         put_rows(&store_in(transaction, store_of(log))?, log, chunk)?;
     }
     for row in &change.rows {
-        store_in(transaction, SEGMENTS)?.put_with_key(&value_of(&row.bytes), &key_of(log, row.base))?;
+        store_in(transaction, SEGMENTS)?
+            .put_with_key(&value_of(&row.bytes), &key_of(log, row.base))?;
     }
     Ok(())
 }

@@ -17,6 +17,10 @@ pub fn on_garbage(listener: Function) {
 }
 
 pub fn count(bytes: usize) {
-    LISTENER
-        .with(|cell| drop(cell.get().map(|listener| listener.call1(&JsValue::NULL, &(bytes as f64).into()))));
+    LISTENER.with(|cell| {
+        drop(
+            cell.get()
+                .map(|listener| listener.call1(&JsValue::NULL, &(bytes as f64).into())),
+        )
+    });
 }

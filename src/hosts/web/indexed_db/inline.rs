@@ -40,9 +40,13 @@ impl Inline {
 
     /// The entry of a commit that has nothing else, if it may be inline.
     pub fn entry_of<'a>(&self, commit: &'a Commit) -> Option<&'a Chunk> {
-        let ([change], []) = (&commit.changes[..], &commit.meta[..]) else { return None };
+        let ([change], []) = (&commit.changes[..], &commit.meta[..]) else {
+            return None;
+        };
         let room = ENTRY_BYTES_MAX.min(BYTES_MAX - size_of(&self.0.borrow()));
-        let [entry] = &change.chunks[..] else { return None };
+        let [entry] = &change.chunks[..] else {
+            return None;
+        };
         (change.log == ENTRIES && entry.bytes.len() <= room).then_some(entry)
     }
 
@@ -73,20 +77,29 @@ impl Inherited {
         let journal = store_in(&meta.transaction(), JOURNAL)?;
         Ok(Inherited {
             values: meta.get_all_with_key(turns)?,
-            last_row: journal
-                .open_key_cursor_with_range_and_direction(&JsValue::NULL, IdbCursorDirection::Prev)?,
+            last_row: journal.open_key_cursor_with_range_and_direction(
+                &JsValue::NULL,
+                IdbCursorDirection::Prev,
+            )?,
         })
     }
 
     /// Puts them into the journal's store, once the requests have their results.
     pub fn put(&self, transaction: &IdbTransaction) -> Result<(), JsValue> {
         let cursor = self.last_row.result()?;
-        let last = if cursor.is_null() { None } else { log_key(&cursor.unchecked_ref::<Record>().key()) };
+        let last = if cursor.is_null() {
+            None
+        } else {
+            log_key(&cursor.unchecked_ref::<Record>().key())
+        };
         let first = last.map_or(Offset::ZERO, |(_, number)| number.plus(NUMBERS_SKIPPED));
         let mut entries = Vec::new();
         for value in self.values.result()?.unchecked_into::<Array>().iter() {
             if !value.is_null() {
-                entries.push(Chunk { base: first.plus(entries.len() as i64), bytes: bytes_of(&value) });
+                entries.push(Chunk {
+                    base: first.plus(entries.len() as i64),
+                    bytes: bytes_of(&value),
+                });
             }
         }
         put_bundle(transaction, &entries)

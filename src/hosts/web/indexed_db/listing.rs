@@ -39,7 +39,10 @@ impl Listing {
         let newer: &Store = store.unchecked_ref();
         if newer.method().is_undefined() {
             let keys = store.get_all_keys_with_key_and_limit(range, count)?;
-            return Ok(Listing::KeysAndValues(keys, store.get_all_with_key_and_limit(range, count)?));
+            return Ok(Listing::KeysAndValues(
+                keys,
+                store.get_all_with_key_and_limit(range, count)?,
+            ));
         }
         let options = Object::new();
         Reflect::set(&options, &"query".into(), range)?;
@@ -52,7 +55,10 @@ impl Listing {
     /// The keys and the values, once the transaction has ended.
     pub fn lists(&self) -> Result<(Array, Array), IoError> {
         let list = |request: &IdbRequest| {
-            request.result().map(JsCast::unchecked_into::<Array>).map_err(|error| thrown(&error))
+            request
+                .result()
+                .map(JsCast::unchecked_into::<Array>)
+                .map_err(|error| thrown(&error))
         };
         match self {
             Listing::KeysAndValues(keys, values) => Ok((list(keys)?, list(values)?)),

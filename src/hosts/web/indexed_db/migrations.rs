@@ -31,8 +31,15 @@ const STEPS: [Step; 9] = [to_1, to_2, to_3, to_4, to_5, to_6, to_7, to_8, to_9];
 pub const VERSION: u32 = STEPS.len() as u32;
 
 /// Migrates a database from version `found` (0: a new one) to the current one.
-pub fn migrate(database: &IdbDatabase, transaction: &IdbTransaction, found: u32) -> Result<(), JsValue> {
-    STEPS.iter().skip(found as usize).try_for_each(|step| step(database, transaction))
+pub fn migrate(
+    database: &IdbDatabase,
+    transaction: &IdbTransaction,
+    found: u32,
+) -> Result<(), JsValue> {
+    STEPS
+        .iter()
+        .skip(found as usize)
+        .try_for_each(|step| step(database, transaction))
 }
 
 /// Creates the three stores. Every chunk is one row.

@@ -174,7 +174,11 @@ impl IndexedDb {
     /// The other brokers are told before a part of the reserve is released: they would fill it with records.
     fn enter(&self, space: Space) {
         let was = self.space.replace(space);
-        if let Some(reserve) = self.reserve.as_ref().filter(|_| was.is_full() != space.is_full()) {
+        if let Some(reserve) = self
+            .reserve
+            .as_ref()
+            .filter(|_| was.is_full() != space.is_full())
+        {
             reserve.tell_peers(space.is_full());
         }
         if space == Space::AllSpent && was != space {
@@ -197,7 +201,9 @@ impl IndexedDb {
         match (remedy, &self.reserve) {
             (Remedy::Release(part), Some(reserve)) => reserve.give(part).await,
             (Remedy::LeaveOut | Remedy::Release(_), _) => {}
-            (Remedy::Nothing, Some(reserve)) if tries.releases < RELEASES_MAX && reserve.give_any().await => {
+            (Remedy::Nothing, Some(reserve))
+                if tries.releases < RELEASES_MAX && reserve.give_any().await =>
+            {
                 tries.releases += 1;
             }
             (Remedy::Nothing, _) => {
@@ -207,7 +213,12 @@ impl IndexedDb {
                     return false;
                 }
                 // The browser compacts in the background. Or another broker is at it: all databases of a site count together.
-                TimeoutFuture::new(if reclaims { RECLAIM_WAIT_MS } else { LOOK_WAIT_MS }).await;
+                TimeoutFuture::new(if reclaims {
+                    RECLAIM_WAIT_MS
+                } else {
+                    LOOK_WAIT_MS
+                })
+                .await;
             }
         }
         true
@@ -215,7 +226,12 @@ impl IndexedDb {
 
     /// False when there is nothing to give back any more.
     async fn reclaim(&self) -> bool {
-        self.reclaiming.is_under_way() && self.reclaiming.step(self.connection(), &self.name).await.is_ok()
+        self.reclaiming.is_under_way()
+            && self
+                .reclaiming
+                .step(self.connection(), &self.name)
+                .await
+                .is_ok()
     }
 
     /// True while the browser is being made to give back the space of what was deleted: room may be there soon.
@@ -266,9 +282,12 @@ impl IndexedDb {
     /// While the storage is full, a move must free space.
     pub fn due(&self) -> Due {
         match self.is_full() {
-            false => {
-                self.journal.due_within(self.reserve.as_ref().and_then(Reserve::size).unwrap_or(usize::MAX))
-            }
+            false => self.journal.due_within(
+                self.reserve
+                    .as_ref()
+                    .and_then(Reserve::size)
+                    .unwrap_or(usize::MAX),
+            ),
             true if self.journal.frees_space() => Due::Soon,
             true => Due::Never,
         }
@@ -283,7 +302,12 @@ impl IndexedDb {
         if !self.stores.inline.is_empty() {
             // A step deletes entries by their rows, and reads these if it fails. Each change of their store ends inline ones.
             let changes = vec![Change::deletion(ENTRIES, NONE, NONE)];
-            self.stores.commit(&Commit { changes, ..Commit::default() }).await?;
+            self.stores
+                .commit(&Commit {
+                    changes,
+                    ..Commit::default()
+                })
+                .await?;
         }
         let moved = self.journal.step(&self.stores).await;
         if moved == Ok(true) && self.is_full() {
@@ -310,9 +334,16 @@ impl IndexedDb {
                 self.space.set(Space::Full);
             }
             let (refused, poisoned) = self.refusals(&run);
-            let taken = run.iter().zip(&refused).filter(|(_, refused)| refused.is_none());
+            let taken = run
+                .iter()
+                .zip(&refused)
+                .filter(|(_, refused)| refused.is_none());
             let taken: Vec<&IoOp> = taken.map(|((_, op), _)| op).collect();
-            let outcome = if taken.is_empty() { Ok(()) } else { self.write(&taken).await };
+            let outcome = if taken.is_empty() {
+                Ok(())
+            } else {
+                self.write(&taken).await
+            };
             if outcome == Err(IoError::QuotaExceeded) && self.make_room(&mut tries).await {
                 continue;
             }
@@ -325,13 +356,18 @@ impl IndexedDb {
                 self.reclaim().await;
             }
         } else {
-            self.poisoned.borrow_mut().extend(run.iter().filter_map(|(_, op)| op.log()));
+            self.poisoned
+                .borrow_mut()
+                .extend(run.iter().filter_map(|(_, op)| op.log()));
         }
         let result = |refused| match (refused, &outcome) {
             (Some(error), _) | (None, Err(error)) => IoResult::Failed(IoError::clone(error)),
             (None, Ok(())) => IoResult::Done,
         };
-        run.iter().zip(&refused).map(|((id, _), refused)| (*id, result(refused.as_ref()))).collect()
+        run.iter()
+            .zip(&refused)
+            .map(|((id, _), refused)| (*id, result(refused.as_ref())))
+            .collect()
     }
 
     async fn write(&self, ops: &[&IoOp]) -> Result<(), IoError> {
@@ -355,7 +391,9 @@ impl IndexedDb {
         let refusal = |(_, op): &(IoId, IoOp)| {
             let log = op.log();
             match op {
-                IoOp::Append { log, .. } if poisoned.contains(log) => return Some(IoError::Poisoned),
+                IoOp::Append { log, .. } if poisoned.contains(log) => {
+                    return Some(IoError::Poisoned);
+                }
                 IoOp::Truncate { log, .. } | IoOp::DeleteLog { log } => {
                     poisoned.remove(log);
                 }
@@ -374,11 +412,24 @@ impl IndexedDb {
     async fn read_run(&self, run: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
         let mut reads = Vec::new();
         for (_, op) in &run {
-            if let IoOp::Read { log, from, bytes_max } = *op {
-                reads.push(Read { log, from, bytes_max });
+            if let IoOp::Read {
+                log,
+                from,
+                bytes_max,
+            } = *op
+            {
+                reads.push(Read {
+                    log,
+                    from,
+                    bytes_max,
+                });
             }
         }
-        let mut found = self.journal.read(&self.stores, &reads).await.map(Vec::into_iter);
+        let mut found = self
+            .journal
+            .read(&self.stores, &reads)
+            .await
+            .map(Vec::into_iter);
         let mut result = || match &mut found {
             Ok(found) => IoResult::Read(found.next().unwrap_or_default()),
             Err(error) => IoResult::Failed(error.clone()),

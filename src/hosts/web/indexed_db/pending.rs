@@ -22,7 +22,11 @@ impl Pending {
     pub fn begin(name: &'static str) -> Pending {
         CALLS.with_borrow_mut(|calls| {
             let number = calls.last().map_or(0, |last| last.number + 1);
-            calls.push(Call { number, name, ticks: 0 });
+            calls.push(Call {
+                number,
+                name,
+                ticks: 0,
+            });
             Pending(number)
         })
     }

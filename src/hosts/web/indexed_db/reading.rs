@@ -37,7 +37,10 @@ pub struct RowSize {
 impl RowSize {
     /// The number of rows to ask for, of whole chunks.
     fn page(&self, bytes: usize) -> u32 {
-        bytes.div_ceil(self.bytes).next_multiple_of(self.pieces).clamp(1, PAGE_ROWS_MAX) as u32
+        bytes
+            .div_ceil(self.bytes)
+            .next_multiple_of(self.pieces)
+            .clamp(1, PAGE_ROWS_MAX) as u32
     }
 }
 
@@ -87,7 +90,14 @@ struct Requests {
 
 impl Reading {
     /// `size`: the mean row size of the log, from its last read.
-    pub fn new(Read { log, from, bytes_max }: &Read, size: Option<&RowSize>) -> Reading {
+    pub fn new(
+        Read {
+            log,
+            from,
+            bytes_max,
+        }: &Read,
+        size: Option<&RowSize>,
+    ) -> Reading {
         let floor = match size {
             _ if *from <= Offset::ZERO => Floor::Read,
             Some(size) if size.is_aligned && *bytes_max > 0 => Floor::Unlikely,
@@ -155,10 +165,18 @@ impl Reading {
             from = until.unwrap_or(from);
             Listing::of(chunks, &range, count).map(|part| self.requests.rows.push((part, count)))
         };
-        let Some(size) = self.size.filter(|_| self.page > PAGE_ROWS_FEW) else { return ask(None, self.page) };
+        let Some(size) = self.size.filter(|_| self.page > PAGE_ROWS_FEW) else {
+            return ask(None, self.page);
+        };
         // Rows of one record may be followed by rows of a thousand, and a page of those would be hundreds of MB. So its range
         // has an end, and the next key after that shows where to go on.
-        let after = |rows: i64| Offset(self.next_base.0.saturating_add(size.offsets.saturating_mul(rows)));
+        let after = |rows: i64| {
+            Offset(
+                self.next_base
+                    .0
+                    .saturating_add(size.offsets.saturating_mul(rows)),
+            )
+        };
         let until = after(SPAN_FACTOR * i64::from(self.page));
         if until >= OFFSET_MAX {
             return ask(None, PAGE_ROWS_FEW);
@@ -174,11 +192,20 @@ impl Reading {
 
     /// Takes the results of the transaction.
     pub fn take(&mut self) -> Result<(), IoError> {
-        let Requests { floor, below, rows, beyond } = std::mem::take(&mut self.requests);
+        let Requests {
+            floor,
+            below,
+            rows,
+            beyond,
+        } = std::mem::take(&mut self.requests);
         if let Some(request) = floor {
             let cursor = request.result().map_err(|error| thrown(&error))?;
             let row: &Record = cursor.unchecked_ref();
-            let key = if cursor.is_null() { JsValue::NULL } else { row.key() };
+            let key = if cursor.is_null() {
+                JsValue::NULL
+            } else {
+                row.key()
+            };
             self.floor = Floor::Read;
             match log_key(&key).filter(|(_, base)| *base < self.from) {
                 Some(_) if self.is_eager && !is_piece(&key) => self.below.add(&key, &row.value()),
@@ -228,24 +255,43 @@ impl Reading {
                 self.size = Some(size);
             }
             if self.floor == Floor::Unlikely {
-                self.floor = if self.first_base == Some(self.from) { Floor::Read } else { Floor::Unknown };
+                self.floor = if self.first_base == Some(self.from) {
+                    Floor::Read
+                } else {
+                    Floor::Unknown
+                };
             }
         }
         Ok(())
     }
 
     fn count(&mut self, value: &JsValue) {
-        self.bytes += value.dyn_ref::<js_sys::Uint8Array>().map_or(0, |bytes| bytes.length() as usize);
+        self.bytes += value
+            .dyn_ref::<js_sys::Uint8Array>()
+            .map_or(0, |bytes| bytes.length() as usize);
         self.row_count += 1;
     }
 
     /// The mean size of the rows read.
     pub fn row_size(&self) -> Option<(LogId, RowSize)> {
         let bytes = self.bytes.checked_div(self.row_count)?.max(1);
-        let offsets = self.first_base.map_or(0, |first| self.next_base.0 - first.0) / self.row_count as i64;
-        let (pieces, is_aligned) =
-            (self.row_count / self.rows.len().max(1), self.first_base == Some(self.from));
-        Some((self.log, RowSize { bytes, offsets: offsets.max(0) + 1, pieces, is_aligned }))
+        let offsets = self
+            .first_base
+            .map_or(0, |first| self.next_base.0 - first.0)
+            / self.row_count as i64;
+        let (pieces, is_aligned) = (
+            self.row_count / self.rows.len().max(1),
+            self.first_base == Some(self.from),
+        );
+        Some((
+            self.log,
+            RowSize {
+                bytes,
+                offsets: offsets.max(0) + 1,
+                pieces,
+                is_aligned,
+            },
+        ))
     }
 
     /// The chunks read.

@@ -62,8 +62,8 @@ impl Reclaiming {
     pub fn remember<'a>(&self, ops: impl Iterator<Item = &'a IoOp>) -> bool {
         let mut deletes = false;
         for op in ops {
-            let frees =
-                matches!(op, IoOp::DeleteLog { .. } | IoOp::DeleteBefore { .. }) || op.is_reclaiming();
+            let frees = matches!(op, IoOp::DeleteLog { .. } | IoOp::DeleteBefore { .. })
+                || op.is_reclaiming();
             if let Some(log) = op.log().filter(|_| frees) {
                 self.remember_log(log);
                 deletes = true;
@@ -133,7 +133,9 @@ impl Reclaiming {
         self.reads.set(from + READS);
         let requests = |transaction: &IdbTransaction| {
             for read in from..from + READS {
-                let Some(log) = logs.get(read % logs.len().max(1)) else { break };
+                let Some(log) = logs.get(read % logs.len().max(1)) else {
+                    break;
+                };
                 // Near the log's beginning they are close to each other: how far it reached is not known any more.
                 let at = read / logs.len() % OFFSETS;
                 let offset = OFFSET_FACTOR.powi(at as i32).floor();
@@ -145,7 +147,9 @@ impl Reclaiming {
             }
             Ok(())
         };
-        connection.transact(&[CHUNKS, JOURNAL], Mode::Read, requests).await
+        connection
+            .transact(&[CHUNKS, JOURNAL], Mode::Read, requests)
+            .await
     }
 }
 
@@ -153,20 +157,35 @@ impl Reclaiming {
 async fn search(connection: &Connection) -> Result<(), IoError> {
     let keys = |transaction: &IdbTransaction| transaction.object_store(SEGMENTS)?.get_all_keys();
     let keys = connection.transact(&[SEGMENTS], Mode::Read, keys).await?;
-    let keys: Array = keys.result().map_err(|error| thrown(&error))?.unchecked_into();
-    let mut logs: Vec<LogId> = keys.iter().filter_map(|key| Some(log_key(&key)?.0)).collect();
+    let keys: Array = keys
+        .result()
+        .map_err(|error| thrown(&error))?
+        .unchecked_into();
+    let mut logs: Vec<LogId> = keys
+        .iter()
+        .filter_map(|key| Some(log_key(&key)?.0))
+        .collect();
     logs.dedup();
     let first = (js_sys::Math::random() * logs.len() as f64) as usize;
     let mut places = vec![Array::new()];
     for log in logs.iter().cycle().skip(first).take(SEARCHED_LOGS) {
-        places.extend([-1.0, f64::MAX].map(|offset| Array::of2(&log.to_string().into(), &offset.into())));
+        places.extend(
+            [-1.0, f64::MAX].map(|offset| Array::of2(&log.to_string().into(), &offset.into())),
+        );
     }
     let requests = |transaction: &IdbTransaction| {
         let store = transaction.object_store(CHUNKS)?;
-        for after in places.iter().filter_map(|place| KeyRange::lower_bound(place, None).ok()) {
+        for after in places
+            .iter()
+            .filter_map(|place| KeyRange::lower_bound(place, None).ok())
+        {
             store.get_key(&after.into())?;
         }
-        places.iter().cycle().take(READS).try_for_each(|place| store.get(place).map(drop))
+        places
+            .iter()
+            .cycle()
+            .take(READS)
+            .try_for_each(|place| store.get(place).map(drop))
     };
     connection.transact(&[CHUNKS], Mode::Read, requests).await
 }

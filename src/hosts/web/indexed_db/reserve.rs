@@ -85,12 +85,15 @@ impl Reserve {
 
     /// False if the clients' records among these operations would take the reserve's space.
     pub(super) async fn has_room_for(&self, ops: &[&IoOp]) -> bool {
-        let records = ops.iter().filter(|op| op.claim() == Claim::None).map(|op| match op {
-            IoOp::Append { chunks, .. } | IoOp::Rewrite { chunks, .. } => {
-                chunks.iter().map(|chunk| chunk.bytes.len()).sum()
-            }
-            _ => 0,
-        });
+        let records = ops
+            .iter()
+            .filter(|op| op.claim() == Claim::None)
+            .map(|op| match op {
+                IoOp::Append { chunks, .. } | IoOp::Rewrite { chunks, .. } => {
+                    chunks.iter().map(|chunk| chunk.bytes.len()).sum()
+                }
+                _ => 0,
+            });
         let bytes: usize = records.sum();
         bytes == 0 || self.admits(bytes).await != Ok(JsValue::FALSE)
     }

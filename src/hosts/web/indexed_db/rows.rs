@@ -29,8 +29,10 @@ use super::migrations::{CHUNKS, JOURNAL};
 /// No piece of a chunk up to this size needs a file.
 pub const FILELESS_BYTES_MAX: usize = (192 << 10) - 1;
 /// How chunks are split: the sizes to which it applies, the size of each piece but the last, and the most pieces.
-const SPLITS: [(Range<usize>, usize, usize); 2] =
-    [(63 << 10..FILELESS_BYTES_MAX + 1, 60 << 10, PIECES_MAX), (768 << 10..1280 << 10, 512 << 10, 2)];
+const SPLITS: [(Range<usize>, usize, usize); 2] = [
+    (63 << 10..FILELESS_BYTES_MAX + 1, 60 << 10, PIECES_MAX),
+    (768 << 10..1280 << 10, 512 << 10, 2),
+];
 const PIECES_MAX: usize = 4;
 /// The largest offset: a JavaScript number is exact up to here.
 pub const OFFSET_MAX: Offset = Offset((1 << 53) - 1);
@@ -47,13 +49,20 @@ pub fn store_of(log: LogId) -> &'static str {
 
 /// The key of a whole chunk or a segment's row.
 pub fn key_of(log: LogId, base: Offset) -> JsValue {
-    Array::of2(&JsValue::from_str(&log.to_string()), &JsValue::from_f64(base.0 as f64)).into()
+    Array::of2(
+        &JsValue::from_str(&log.to_string()),
+        &JsValue::from_f64(base.0 as f64),
+    )
+    .into()
 }
 
 /// The log and the base offset in a key.
 pub fn log_key(key: &JsValue) -> Option<(LogId, Offset)> {
     let key: &Array = key.dyn_ref()?;
-    Some((key.get(0).as_string()?.parse().ok()?, Offset(key.get(1).as_f64()? as i64)))
+    Some((
+        key.get(0).as_string()?.parse().ok()?,
+        Offset(key.get(1).as_f64()? as i64),
+    ))
 }
 
 /// True for the key of a piece of a chunk.
@@ -74,15 +83,30 @@ pub fn page(
     until: Option<Offset>,
 ) -> Result<KeyRange, IoError> {
     let end = key_of(log, until.unwrap_or(OFFSET_MAX));
-    keys(last.unwrap_or(&key_of(log, from)), last.is_some(), &end, until.is_some())
+    keys(
+        last.unwrap_or(&key_of(log, from)),
+        last.is_some(),
+        &end,
+        until.is_some(),
+    )
 }
 
 /// The keys of the logs whose texts are between these two.
 pub fn between_logs(after: &str, before: &str) -> Result<KeyRange, IoError> {
-    keys(&Array::of2(&after.into(), &f64::MAX.into()), true, &Array::of1(&before.into()), true)
+    keys(
+        &Array::of2(&after.into(), &f64::MAX.into()),
+        true,
+        &Array::of1(&before.into()),
+        true,
+    )
 }
 
-fn keys(from: &JsValue, without_from: bool, to: &JsValue, without_to: bool) -> Result<KeyRange, IoError> {
+fn keys(
+    from: &JsValue,
+    without_from: bool,
+    to: &JsValue,
+    without_to: bool,
+) -> Result<KeyRange, IoError> {
     KeyRange::bound(from, to, Some(without_from), Some(without_to)).map_err(io_error)
 }
 
@@ -96,7 +120,10 @@ pub fn value_of(bytes: &[u8]) -> JsValue {
 
 /// Converts a value from IndexedDB to bytes.
 pub fn bytes_of(value: &JsValue) -> Bytes {
-    let bytes = value.dyn_ref::<Uint8Array>().map(Uint8Array::to_vec).unwrap_or_default();
+    let bytes = value
+        .dyn_ref::<Uint8Array>()
+        .map(Uint8Array::to_vec)
+        .unwrap_or_default();
     garbage::count(bytes.len());
     bytes.into()
 }
@@ -104,8 +131,13 @@ pub fn bytes_of(value: &JsValue) -> Bytes {
 /// Puts a chunk's rows.
 pub fn put_rows(store: &IdbObjectStore, log: LogId, chunk: &Chunk) -> Result<(), JsValue> {
     let whole = &chunk.bytes[..];
-    let Some(split) = SPLITS.iter().position(|(sizes, ..)| sizes.contains(&whole.len())) else {
-        return store.put_with_key(&value_of(whole), &key_of(log, chunk.base)).map(drop);
+    let Some(split) = SPLITS
+        .iter()
+        .position(|(sizes, ..)| sizes.contains(&whole.len()))
+    else {
+        return store
+            .put_with_key(&value_of(whole), &key_of(log, chunk.base))
+            .map(drop);
     };
     let (_, size, pieces_max) = SPLITS[split];
     let pieces = whole.len().div_ceil(size).min(pieces_max);
@@ -114,7 +146,11 @@ pub fn put_rows(store: &IdbObjectStore, log: LogId, chunk: &Chunk) -> Result<(),
         key.push(&JsValue::from_f64(piece as f64));
         key.push(&JsValue::from_f64(pieces as f64));
         let rest = &whole[piece * size..];
-        let value = if piece + 1 < pieces { in_buffer(split, &rest[..size]) } else { value_of(rest) };
+        let value = if piece + 1 < pieces {
+            in_buffer(split, &rest[..size])
+        } else {
+            value_of(rest)
+        };
         store.put_with_key(&value, &key)?;
     }
     Ok(())
@@ -125,7 +161,8 @@ fn in_buffer(split: usize, bytes: &[u8]) -> JsValue {
     // For the frame in which they came.
     garbage::count(bytes.len());
     BUFFERS.with_borrow_mut(|buffers| {
-        let buffer = buffers[split].get_or_insert_with(|| Uint8Array::new_with_length(bytes.len() as u32));
+        let buffer =
+            buffers[split].get_or_insert_with(|| Uint8Array::new_with_length(bytes.len() as u32));
         buffer.copy_from(bytes);
         buffer.clone().into()
     })
@@ -148,19 +185,29 @@ struct Open {
 impl Assembly {
     /// Adds the next row.
     pub fn add(&mut self, key: &JsValue, value: &JsValue) {
-        let Some((_, base)) = log_key(key) else { return };
+        let Some((_, base)) = log_key(key) else {
+            return;
+        };
         let key: &Array = key.unchecked_ref();
         let (Some(piece), Some(pieces)) = (key.get(2).as_f64(), key.get(3).as_f64()) else {
             self.close();
-            return self.chunks.push(Chunk { base, bytes: bytes_of(value) });
+            return self.chunks.push(Chunk {
+                base,
+                bytes: bytes_of(value),
+            });
         };
         let (piece, pieces) = (piece as usize, pieces as usize);
-        if self.open.as_ref().is_some_and(|open| open.base != base || open.pieces.len() != pieces) {
+        if self
+            .open
+            .as_ref()
+            .is_some_and(|open| open.base != base || open.pieces.len() != pieces)
+        {
             self.close();
         }
-        let open = self
-            .open
-            .get_or_insert_with(|| Open { base, pieces: vec![Bytes::new(); pieces.min(PIECES_MAX)] });
+        let open = self.open.get_or_insert_with(|| Open {
+            base,
+            pieces: vec![Bytes::new(); pieces.min(PIECES_MAX)],
+        });
         if let Some(place) = open.pieces.get_mut(piece) {
             *place = bytes_of(value);
         }
@@ -170,15 +217,26 @@ impl Assembly {
     }
 
     fn close(&mut self) {
-        let Some(Open { base, pieces }) = self.open.take() else { return };
+        let Some(Open { base, pieces }) = self.open.take() else {
+            return;
+        };
         // All but the last have the same size.
-        let size = pieces.iter().rev().skip(1).map(Bytes::len).max().unwrap_or(0);
+        let size = pieces
+            .iter()
+            .rev()
+            .skip(1)
+            .map(Bytes::len)
+            .max()
+            .unwrap_or(0);
         let mut bytes = Vec::with_capacity(pieces.iter().map(Bytes::len).sum());
         for (at, piece) in pieces.iter().enumerate() {
             bytes.resize(at * size, 0);
             bytes.extend_from_slice(piece);
         }
-        self.chunks.push(Chunk { base, bytes: bytes.into() });
+        self.chunks.push(Chunk {
+            base,
+            bytes: bytes.into(),
+        });
     }
 
     /// True if the last chunk lacks pieces.

@@ -79,13 +79,26 @@ impl Turns {
         };
         let answer = move |store: &IdbObjectStore, keys: JsValue| {
             if let Some(inherited) = inherited.take() {
-                inherited.put(&store.transaction()).map_err(|error| thrown(&error))?;
+                inherited
+                    .put(&store.transaction())
+                    .map_err(|error| thrown(&error))?;
             }
             begin(store, &turns_of(&keys), epoch)
         };
         let life = change(connection, ask, answer).await?;
-        let first = Turn { epoch, life, turn: 0.0 };
-        let own_rows = between(first, Turn { turn: f64::MAX, ..first }).map_err(|error| thrown(&error))?;
+        let first = Turn {
+            epoch,
+            life,
+            turn: 0.0,
+        };
+        let own_rows = between(
+            first,
+            Turn {
+                turn: f64::MAX,
+                ..first
+            },
+        )
+        .map_err(|error| thrown(&error))?;
         connection.own_rows.replace(Some(own_rows));
         let prompt = aborts_when_told_at_once(connection, first).await;
         let (unsure, lost) = (Cell::new(false), Cell::new(false));
@@ -104,7 +117,11 @@ impl Turns {
 
     /// The mode of a transaction that takes a turn.
     pub fn mode(&self, strict: bool) -> Mode {
-        if self.prompt { Mode::Write { strict } } else { Mode::Guarded { strict } }
+        if self.prompt {
+            Mode::Write { strict }
+        } else {
+            Mode::Guarded { strict }
+        }
     }
 
     /// True once another owner has taken over the database.
@@ -127,7 +144,12 @@ impl Turns {
     }
 
     /// Takes the next turn, as part of a transaction. `value`: that of its row.
-    pub fn take(&self, transaction: &IdbTransaction, value: &JsValue, tidies: bool) -> Result<(), JsValue> {
+    pub fn take(
+        &self,
+        transaction: &IdbTransaction,
+        value: &JsValue,
+        tidies: bool,
+    ) -> Result<(), JsValue> {
         let store = store_in(transaction, META)?;
         let turn = self.at(self.next.get());
         let added = store.add_with_key(value, &turn.key())?;
@@ -186,7 +208,11 @@ impl Turns {
     }
 
     fn at(&self, turn: f64) -> Turn {
-        Turn { epoch: self.epoch, life: self.life, turn }
+        Turn {
+            epoch: self.epoch,
+            life: self.life,
+            turn,
+        }
     }
 }
 
@@ -202,7 +228,9 @@ impl Turn {
 #[expect(deprecated, reason = "`commit` is by web-sys, and by no browser")]
 fn answered(event: Event) {
     let request = event.target().map(JsCast::unchecked_into::<IdbRequest>);
-    let Some(transaction) = request.and_then(|request| request.transaction()) else { return };
+    let Some(transaction) = request.and_then(|request| request.transaction()) else {
+        return;
+    };
     if event.type_() == "success" {
         let _ = transaction.commit();
     } else {
@@ -229,7 +257,9 @@ async fn aborts_when_told_at_once(connection: &Connection, taken: Turn) -> bool 
         added.set_onerror(Some(on_error.unchecked_ref()));
         Ok(())
     };
-    let outcome = connection.transact(&[META], Mode::Write { strict: false }, requests).await;
+    let outcome = connection
+        .transact(&[META], Mode::Write { strict: false }, requests)
+        .await;
     // Other failures prove nothing.
     outcome.is_err() && refused.get()
 }
@@ -259,11 +289,15 @@ async fn change<T: 'static>(
         request.set_onsuccess(Some(on_success.unchecked_ref()));
         Ok(())
     };
-    let ended = connection.transact(&[META, JOURNAL], Mode::Change, requests).await;
+    let ended = connection
+        .transact(&[META, JOURNAL], Mode::Change, requests)
+        .await;
     match given.take() {
         Some(Err(error)) => Err(error),
         Some(Ok(made)) => ended.map(|()| made),
-        None => Err(ended.err().unwrap_or_else(|| IoError::Other("storage gave no answer".to_owned()))),
+        None => Err(ended
+            .err()
+            .unwrap_or_else(|| IoError::Other("storage gave no answer".to_owned()))),
     }
 }
 
@@ -275,15 +309,31 @@ fn begin(store: &IdbObjectStore, turns: &[Turn], epoch: f64) -> Result<f64, IoEr
         None => 1.0,
         Some(last) if last.epoch > epoch => return Err(lost()),
         Some(last) => {
-            let next = Turn { turn: last.turn + 1.0, ..*last };
+            let next = Turn {
+                turn: last.turn + 1.0,
+                ..*last
+            };
             add(next).map_err(|error| thrown(&error))?;
             delete(between(Turn { turn: 0.0, ..*last }, next)).map_err(|error| thrown(&error))?;
             last.life + 1.0
         }
     };
-    add(Turn { epoch, life, turn: 0.0 }).map_err(|error| thrown(&error))?;
-    if let Some(oldest) = turns.len().checked_sub(ROWS_MAX).and_then(|at| turns.get(at)) {
-        let first = Turn { epoch: 0.0, life: 0.0, turn: 0.0 };
+    add(Turn {
+        epoch,
+        life,
+        turn: 0.0,
+    })
+    .map_err(|error| thrown(&error))?;
+    if let Some(oldest) = turns
+        .len()
+        .checked_sub(ROWS_MAX)
+        .and_then(|at| turns.get(at))
+    {
+        let first = Turn {
+            epoch: 0.0,
+            life: 0.0,
+            turn: 0.0,
+        };
         delete(between(first, *oldest)).map_err(|error| thrown(&error))?;
     }
     Ok(life)
@@ -311,11 +361,19 @@ fn turns_of(keys: &JsValue) -> Vec<Turn> {
     let number = |key: &Array, at| key.get(at).as_f64();
     let turn = |key: JsValue| {
         let key: Array = key.dyn_into().ok()?;
-        Some(Turn { epoch: number(&key, 0)?, life: number(&key, 1)?, turn: number(&key, 2)? })
+        Some(Turn {
+            epoch: number(&key, 0)?,
+            life: number(&key, 1)?,
+            turn: number(&key, 2)?,
+        })
     };
-    keys.dyn_ref::<Array>().map(|keys| keys.iter().filter_map(turn).collect()).unwrap_or_default()
+    keys.dyn_ref::<Array>()
+        .map(|keys| keys.iter().filter_map(turn).collect())
+        .unwrap_or_default()
 }
 
 fn lost() -> IoError {
-    IoError::Other("another tab has taken the cluster over, or this broker was started again".to_owned())
+    IoError::Other(
+        "another tab has taken the cluster over, or this broker was started again".to_owned(),
+    )
 }

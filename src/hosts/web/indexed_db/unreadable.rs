@@ -75,9 +75,16 @@ impl Unreadable {
     }
 
     /// The keys and the values of a whole store.
-    pub async fn all(&self, connection: &Connection, store: &'static str) -> Result<(Array, Array), IoError> {
+    pub async fn all(
+        &self,
+        connection: &Connection,
+        store: &'static str,
+    ) -> Result<(Array, Array), IoError> {
         let (keys, values) = (Array::new(), Array::new());
-        for page in keys_in(connection, store, &JsValue::UNDEFINED, 0).await?.chunks(PAGE_ROWS) {
+        for page in keys_in(connection, store, &JsValue::UNDEFINED, 0)
+            .await?
+            .chunks(PAGE_ROWS)
+        {
             for (key, value) in self.rows(connection, store, page).await? {
                 keys.push(&key);
                 values.push(&value.unwrap_or_else(|| value_of(&[])));
@@ -95,15 +102,21 @@ impl Unreadable {
             let range = page(read.log, first, last.as_ref(), None)?.into();
             let keys = keys_in(connection, store, &range, PAGE_ROWS as u32).await?;
             for (key, value) in self.rows(connection, store, &keys).await? {
-                let Some((_, base)) = log_key(&key) else { continue };
+                let Some((_, base)) = log_key(&key) else {
+                    continue;
+                };
                 if value.is_none() {
                     damaged.push(base);
                 }
                 // Without the piece before it, a piece would be taken for the beginning of a batch.
-                let value = value.filter(|_| damaged.last() != Some(&base)).unwrap_or_default();
+                let value = value
+                    .filter(|_| damaged.last() != Some(&base))
+                    .unwrap_or_default();
                 chunks.add(&key, &value);
                 if base >= read.from {
-                    bytes += value.dyn_ref::<Uint8Array>().map_or(0, |bytes| bytes.length() as usize);
+                    bytes += value
+                        .dyn_ref::<Uint8Array>()
+                        .map_or(0, |bytes| bytes.length() as usize);
                     if bytes >= read.bytes_max && !chunks.is_open() {
                         break 'pages;
                     }
@@ -117,8 +130,9 @@ impl Unreadable {
         let chunks = chunks.finish();
         if let Some(chunk) = chunks.iter().rfind(|chunk| damaged.contains(&chunk.base)) {
             // The chunk may have lost only its last piece.
-            let end =
-                intact_batches(chunk, true).last().map_or(chunk.base, |(header, _)| header.next_offset());
+            let end = intact_batches(chunk, true)
+                .last()
+                .map_or(chunk.base, |(header, _)| header.next_offset());
             let mut ends = self.stored_ends.borrow_mut();
             let known = ends.entry(read.log).or_default();
             *known = end.plus(1).max(*known);
@@ -134,12 +148,17 @@ impl Unreadable {
         keys: &[JsValue],
     ) -> Result<Vec<(JsValue, Option<JsValue>)>, IoError> {
         let get = |transaction: &IdbTransaction| {
-            keys.iter().map(|key| store_in(transaction, store)?.get(key)).collect::<Result<Vec<_>, _>>()
+            keys.iter()
+                .map(|key| store_in(transaction, store)?.get(key))
+                .collect::<Result<Vec<_>, _>>()
         };
         let mut has_probed = false;
         loop {
             let (mut rows, mut doubt, mut failing_ms) = (Vec::new(), None, PATIENCE_MS);
-            for (key, request) in keys.iter().zip(connection.transact(&[store], Mode::ReadEach, get).await?) {
+            for (key, request) in keys
+                .iter()
+                .zip(connection.transact(&[store], Mode::ReadEach, get).await?)
+            {
                 let Some(error) = request.error().map_err(|error| thrown(&error))? else {
                     // The row may have been deleted since it was listed.
                     let value = Some(result_of(&request)?).filter(|value| !value.is_undefined());
@@ -175,7 +194,13 @@ impl Unreadable {
             Some(known) => known.failing_ms + (now - known.failed_at).min(STEP_MS_MAX),
             None => self.opening.get().unwrap_or(0.0),
         };
-        suspects.insert(name, Suspect { failing_ms, failed_at: now });
+        suspects.insert(
+            name,
+            Suspect {
+                failing_ms,
+                failed_at: now,
+            },
+        );
         failing_ms
     }
 
@@ -190,7 +215,11 @@ impl Unreadable {
         self.is_probing.set(false);
         if works {
             // A power cut shortens several files, and an opening has no time to wait for each.
-            self.opening.set(self.opening.get().map(|_| PATIENCE_MS - f64::from(RETRY_MS)));
+            self.opening.set(
+                self.opening
+                    .get()
+                    .map(|_| PATIENCE_MS - f64::from(RETRY_MS)),
+            );
         } else {
             self.suspects.take();
         }
@@ -204,24 +233,36 @@ async fn probe(name: &str) -> Result<(), IoError> {
     let mut rng = Rng::new(0);
     let noise: Vec<u8> = (0..PROBE_BYTES).map(|_| rng.next_u64() as u8).collect();
     let (connection, key) = (Connection::open(name).await?, JsValue::from(0));
-    let put =
-        |transaction: &IdbTransaction| store_in(transaction, META)?.put_with_key(&value_of(&noise), &key);
-    connection.transact(&[META], Mode::Write { strict: false }, put).await?;
+    let put = |transaction: &IdbTransaction| {
+        store_in(transaction, META)?.put_with_key(&value_of(&noise), &key)
+    };
     connection
-        .transact(&[META], Mode::Read, |transaction| store_in(transaction, META)?.get(&key))
+        .transact(&[META], Mode::Write { strict: false }, put)
+        .await?;
+    connection
+        .transact(&[META], Mode::Read, |transaction| {
+            store_in(transaction, META)?.get(&key)
+        })
         .await
         .map(drop)
 }
 
 /// The base of the chunk with which a read begins, or an offset below it.
 async fn floor(connection: &Connection, Read { log, from, .. }: Read) -> Result<Offset, IoError> {
-    let (store, up_to) = (store_of(log), JsValue::from(span(log, Offset(-1), from.plus(1))?));
+    let (store, up_to) = (
+        store_of(log),
+        JsValue::from(span(log, Offset(-1), from.plus(1))?),
+    );
     let ask = |transaction: &IdbTransaction| {
         store_in(transaction, store)?
             .open_key_cursor_with_range_and_direction(&up_to, IdbCursorDirection::Prev)
     };
     let cursor = result_of(&connection.transact(&[store], Mode::Read, ask).await?)?;
-    let key = if cursor.is_null() { cursor } else { cursor.unchecked_ref::<Record>().key() };
+    let key = if cursor.is_null() {
+        cursor
+    } else {
+        cursor.unchecked_ref::<Record>().key()
+    };
     Ok(log_key(&key).map_or(from, |(_, base)| base))
 }
 
@@ -235,7 +276,11 @@ async fn keys_in(
     let ask = |transaction: &IdbTransaction| {
         store_in(transaction, store)?.get_all_keys_with_key_and_limit(range, count)
     };
-    Ok(result_of(&connection.transact(&[store], Mode::Read, ask).await?)?.unchecked_into::<Array>().to_vec())
+    Ok(
+        result_of(&connection.transact(&[store], Mode::Read, ask).await?)?
+            .unchecked_into::<Array>()
+            .to_vec(),
+    )
 }
 
 fn result_of(request: &IdbRequest) -> Result<JsValue, IoError> {

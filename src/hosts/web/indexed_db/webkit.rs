@@ -19,8 +19,11 @@ use wasm_bindgen::{JsCast, JsValue};
 pub fn keeps_what_workers_leave() -> bool {
     // Checks the name of the browser, because the fault can't be tested for.
     let navigator = Reflect::get(&js_sys::global(), &JsValue::from_str("navigator"));
-    let agent = navigator.and_then(|navigator| Reflect::get(&navigator, &JsValue::from_str("userAgent")));
-    let Ok(agent) = agent.and_then(JsCast::dyn_into::<JsString>) else { return false };
+    let agent =
+        navigator.and_then(|navigator| Reflect::get(&navigator, &JsValue::from_str("userAgent")));
+    let Ok(agent) = agent.and_then(JsCast::dyn_into::<JsString>) else {
+        return false;
+    };
     // Chromium's user agent has both names.
     agent.includes("AppleWebKit", 0) && !agent.includes("Chrome", 0)
 }

@@ -10,9 +10,13 @@ use tabmq_protocol::{ErrorCode, Request, StrBytes};
 use super::{Fault, Injected};
 use crate::Broker;
 
-const MEMBER_IS_GONE: [ErrorCode; 3] =
-    [ErrorCode::UnknownMemberId, ErrorCode::FencedInstanceId, ErrorCode::GroupIdNotFound];
-const PRODUCER_IS_FENCED: [ErrorCode; 2] = [ErrorCode::ProducerFenced, ErrorCode::InvalidProducerEpoch];
+const MEMBER_IS_GONE: [ErrorCode; 3] = [
+    ErrorCode::UnknownMemberId,
+    ErrorCode::FencedInstanceId,
+    ErrorCode::GroupIdNotFound,
+];
+const PRODUCER_IS_FENCED: [ErrorCode; 2] =
+    [ErrorCode::ProducerFenced, ErrorCode::InvalidProducerEpoch];
 
 /// In whose name a request to a coordinator is sent.
 pub(super) enum Requester {
@@ -21,8 +25,13 @@ pub(super) enum Requester {
 }
 
 pub(super) fn requesters_of(request: &Request) -> Vec<Requester> {
-    let member = |group: &StrBytes, id: &StrBytes| Requester::Member { group: group.clone(), id: id.clone() };
-    let producer = |id: &StrBytes| Requester::Producer { transactional_id: id.clone() };
+    let member = |group: &StrBytes, id: &StrBytes| Requester::Member {
+        group: group.clone(),
+        id: id.clone(),
+    };
+    let producer = |id: &StrBytes| Requester::Producer {
+        transactional_id: id.clone(),
+    };
 
     match request {
         Request::JoinGroup(it) => vec![member(&it.group_id, &it.member_id)],
@@ -33,7 +42,11 @@ pub(super) fn requesters_of(request: &Request) -> Vec<Requester> {
         Request::OffsetCommit(it) => vec![member(&it.group_id, &it.member_id)],
         Request::TxnOffsetCommit(it) => vec![member(&it.group_id, &it.member_id)],
         Request::LeaveGroup(it) => {
-            let ids = it.members.iter().map(|leaving| &leaving.member_id).chain([&it.member_id]);
+            let ids = it
+                .members
+                .iter()
+                .map(|leaving| &leaving.member_id)
+                .chain([&it.member_id]);
             ids.map(|id| member(&it.group_id, id)).collect()
         }
         Request::OffsetFetch(it) => it
@@ -51,23 +64,45 @@ pub(super) fn requesters_of(request: &Request) -> Vec<Requester> {
 impl Injected {
     /// True if the request, or a part of it that may be of `group`, has got one of these errors.
     fn has_error(&self, errors: &[ErrorCode], group: Option<&StrBytes>) -> bool {
-        let mut parts =
-            self.failures.iter().filter(|it| it.target.group.as_ref().is_none_or(|own| Some(own) == group));
+        let mut parts = self.failures.iter().filter(|it| {
+            it.target
+                .group
+                .as_ref()
+                .is_none_or(|own| Some(own) == group)
+        });
         matches!(self.rest, Some(Fault::Error(error)) if errors.contains(&error))
             || parts.any(|failure| errors.contains(&failure.error))
     }
 }
 
 impl Broker {
-    pub(super) fn make_true(&mut self, now: Instant, injected: &Injected, requesters: &[Requester]) {
-        let turn = &mut Turn { now, fx: &mut self.fx };
+    pub(super) fn make_true(
+        &mut self,
+        now: Instant,
+        injected: &Injected,
+        requesters: &[Requester],
+    ) {
+        let turn = &mut Turn {
+            now,
+            fx: &mut self.fx,
+        };
 
         for requester in requesters {
             match requester {
-                Requester::Member { group, id } if injected.has_error(&MEMBER_IS_GONE, Some(group)) => {
-                    remove_member(&mut self.coordinators.groups, turn, group, id, "an injected fault");
+                Requester::Member { group, id }
+                    if injected.has_error(&MEMBER_IS_GONE, Some(group)) =>
+                {
+                    remove_member(
+                        &mut self.coordinators.groups,
+                        turn,
+                        group,
+                        id,
+                        "an injected fault",
+                    );
                 }
-                Requester::Producer { transactional_id } if injected.has_error(&PRODUCER_IS_FENCED, None) => {
+                Requester::Producer { transactional_id }
+                    if injected.has_error(&PRODUCER_IS_FENCED, None) =>
+                {
                     fence_producer(&mut self.coordinators.transactions, turn, transactional_id);
                 }
                 _ => {}

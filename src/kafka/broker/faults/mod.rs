@@ -64,25 +64,46 @@ pub(super) struct Faults {
 impl Faults {
     /// Takes the oldest fault for a request that names no topic and no group.
     pub fn take(&self, key: i16, client_id: &str) -> Option<Fault> {
-        let Source::Rules(host) = self.source? else { return None };
-        let hits =
-            |rule: &&FaultRule| !rule.has_filter() && (host.claim)(rule, &FaultHit::new(client_id, None));
-        host.pending_for(key, client_id).iter().find(hits).map(|rule| rule.fault)
+        let Source::Rules(host) = self.source? else {
+            return None;
+        };
+        let hits = |rule: &&FaultRule| {
+            !rule.has_filter() && (host.claim)(rule, &FaultHit::new(client_id, None))
+        };
+        host.pending_for(key, client_id)
+            .iter()
+            .find(hits)
+            .map(|rule| rule.fault)
     }
 
     /// Like `Broker::fault_for`.
     pub fn for_added(&mut self, asked: &Asked, body: &added::Request) -> Option<Reply> {
         let fault = self.take(body.key() as i16, &asked.client.as_ref()?.client_id)?;
-        self.served.insert(asked.token, Injected { failures: Vec::new(), rest: Some(fault) });
-        let Fault::Error(error) = fault else { return None };
-        Some(Reply::Response(enveloped(asked.version, body.refuse(asked.version, error, MESSAGE))))
+        self.served.insert(
+            asked.token,
+            Injected {
+                failures: Vec::new(),
+                rest: Some(fault),
+            },
+        );
+        let Fault::Error(error) = fault else {
+            return None;
+        };
+        Some(Reply::Response(enveloped(
+            asked.version,
+            body.refuse(asked.version, error, MESSAGE),
+        )))
     }
 
     /// What becomes of a reply now. `None` while it is delayed.
     pub fn pass(&mut self, now: Instant, token: ReplyToken, mut reply: Reply) -> Option<Reply> {
-        let Some(Injected { failures, rest }) = self.served.remove(&token) else { return Some(reply) };
+        let Some(Injected { failures, rest }) = self.served.remove(&token) else {
+            return Some(reply);
+        };
         match (&mut reply, failures.first()) {
-            (Reply::Response(response), _) => failures.iter().for_each(|it| responses::add(response, it)),
+            (Reply::Response(response), _) => {
+                failures.iter().for_each(|it| responses::add(response, it))
+            }
             // As in Kafka, a producer with acks=0 learns of an error by losing its connection.
             (Reply::None, Some(failure)) => reply = Reply::Close(failure.error),
             _ => {}
@@ -104,14 +125,21 @@ impl Faults {
 
     /// The partitions of a request that have got an error.
     pub fn failed_partitions(&self, token: ReplyToken) -> Vec<LogId> {
-        let failures = self.served.get(&token).into_iter().flat_map(|injected| &injected.failures);
-        failures.filter_map(|failure| failure.target.log()).collect()
+        let failures = self
+            .served
+            .get(&token)
+            .into_iter()
+            .flat_map(|injected| &injected.failures);
+        failures
+            .filter_map(|failure| failure.target.log())
+            .collect()
     }
 
     /// A delayed reply whose time has come.
     pub fn pop_due(&mut self, now: Instant) -> Option<(ReplyToken, Reply)> {
-        let (_, token, reply) =
-            self.delayed.swap_remove(self.delayed.iter().position(|(at, ..)| *at <= now)?);
+        let (_, token, reply) = self
+            .delayed
+            .swap_remove(self.delayed.iter().position(|(at, ..)| *at <= now)?);
         Some((token, reply))
     }
 
@@ -120,7 +148,10 @@ impl Faults {
         for (at, _, reply) in &mut self.delayed {
             *at = now;
             if let Reply::Response(Response::Fetch(fetch)) = reply {
-                let partitions = fetch.responses.iter_mut().flat_map(|topic| &mut topic.partitions);
+                let partitions = fetch
+                    .responses
+                    .iter_mut()
+                    .flat_map(|topic| &mut topic.partitions);
                 partitions.for_each(|partition| partition.records = Some(Bytes::new()));
             }
         }
@@ -145,7 +176,11 @@ impl Broker {
 
     /// The reply for a request that is not to be carried out. Otherwise `body` loses the parts that have got an error.
     pub(super) fn fault_for(&mut self, asked: &Asked, body: &mut Request) -> Option<Reply> {
-        let (source, api, client_id) = (self.faults.source?, body.key(), &asked.client.as_ref()?.client_id);
+        let (source, api, client_id) = (
+            self.faults.source?,
+            body.key(),
+            &asked.client.as_ref()?.client_id,
+        );
         // Beforehand, because `apply` takes parts out of the request.
         let requesters = causes::requesters_of(body);
         let injected = match source {
@@ -156,10 +191,16 @@ impl Broker {
                 if let Some(reply) = end_fetch_session(body) {
                     return Some(reply);
                 }
-                let topics = self.targets_of(body).into_iter().filter_map(|target| target.topic);
+                let topics = self
+                    .targets_of(body)
+                    .into_iter()
+                    .filter_map(|target| target.topic);
                 let mut topics: Vec<String> = topics.map(|topic| topic.name.to_string()).collect();
                 topics.dedup();
-                Injected { failures: Vec::new(), rest: (source.take)(api, client_id, topics) }
+                Injected {
+                    failures: Vec::new(),
+                    rest: (source.take)(api, client_id, topics),
+                }
             }
             Source::Rules(host) => {
                 let rules = host.pending_for(api as i16, client_id);
@@ -184,7 +225,13 @@ impl Broker {
     }
 
     /// Gives each part of a request the oldest fault that matches it.
-    fn apply(&self, host: FaultRules, rules: &[FaultRule], client_id: &str, body: &mut Request) -> Injected {
+    fn apply(
+        &self,
+        host: FaultRules,
+        rules: &[FaultRule],
+        client_id: &str,
+        body: &mut Request,
+    ) -> Injected {
         if let Request::ShareFetch(fetch) = body {
             share_fetch::name_all(fetch, self.shares.session_partitions(fetch));
         }
@@ -192,7 +239,8 @@ impl Broker {
         let (mut partial, mut rest) = (Vec::new(), None);
         for rule in rules {
             let found = left.iter().find(|target| rule.matches(target));
-            if (found.is_none() && rule.has_filter()) || !(host.claim)(rule, &FaultHit::new(client_id, found))
+            if (found.is_none() && rule.has_filter())
+                || !(host.claim)(rule, &FaultHit::new(client_id, found))
             {
                 continue;
             }
@@ -210,7 +258,10 @@ impl Broker {
                 break;
             }
         }
-        Injected { failures: self.take_out(body, &partial), rest }
+        Injected {
+            failures: self.take_out(body, &partial),
+            rest,
+        }
     }
 
     /// Takes the groups and partitions that `errors` cover out of a request.
@@ -222,20 +273,32 @@ impl Broker {
         let acknowledged = share_fetch::acknowledged(body);
         let mut keep = |target: Target| {
             let target = self.resolved(target);
-            let is_for = |rule: &FaultRule| rule.partition == target.partition && rule.covers(&target);
-            let Some(&(_, error)) = errors.iter().find(|(rule, _)| is_for(rule)) else { return true };
+            let is_for =
+                |rule: &FaultRule| rule.partition == target.partition && rule.covers(&target);
+            let Some(&(_, error)) = errors.iter().find(|(rule, _)| is_for(rule)) else {
+                return true;
+            };
             let has_acknowledgements = target.log().is_some_and(|log| acknowledged.contains(&log));
-            failures.push(Failure { target, error, has_acknowledgements });
+            failures.push(Failure {
+                target,
+                error,
+                has_acknowledgements,
+            });
             false
         };
         requests::retain_groups(body, &mut keep);
-        requests::retain_partitions(body, &mut |target| target.partition.is_none() || keep(target));
+        requests::retain_partitions(body, &mut |target| {
+            target.partition.is_none() || keep(target)
+        });
         // As in Kafka, a fetch does not wait if a partition has an error.
         match body {
             // A session would lack the partitions that were taken out, and the client would never get their records.
             Request::Fetch(fetch) => (fetch.session_epoch, fetch.max_wait_ms) = (-1, 0),
             Request::ShareFetch(fetch) => {
-                share_fetch::name_all(fetch, failures.iter().filter_map(|it| it.target.log()).collect());
+                share_fetch::name_all(
+                    fetch,
+                    failures.iter().filter_map(|it| it.target.log()).collect(),
+                );
                 fetch.max_wait_ms = 0;
             }
             _ => {}
@@ -244,14 +307,20 @@ impl Broker {
     }
 
     fn targets_of(&self, body: &mut Request) -> Vec<Target> {
-        requests::targets(body).into_iter().map(|target| self.resolved(target)).collect()
+        requests::targets(body)
+            .into_iter()
+            .map(|target| self.resolved(target))
+            .collect()
     }
 
     /// A request names a topic either by its name or by its id. This adds the other, if the topic exists.
     fn resolved(&self, mut target: Target) -> Target {
         if let Some(Topic { name, id }) = &mut target.topic {
             if !name.is_empty() {
-                *id = self.image.topic_id(&TopicName::from(name.as_str())).map_or(*id, |found| found.0);
+                *id = self
+                    .image
+                    .topic_id(&TopicName::from(name.as_str()))
+                    .map_or(*id, |found| found.0);
             } else if let Some(topic) = self.image.topic(TopicId(*id)) {
                 *name = StrBytes::from_string(topic.name.to_string());
             }
@@ -263,12 +332,17 @@ impl Broker {
 /// A fetch within a session does not name its topics. After this error the client names them all.
 fn end_fetch_session(body: &Request) -> Option<Reply> {
     let ended = FetchResponse::default().with_error_code(ErrorCode::FetchSessionIdNotFound.code());
-    matches!(body, Request::Fetch(fetch) if fetch.session_epoch > 0).then(|| Reply::Response(ended.into()))
+    matches!(body, Request::Fetch(fetch) if fetch.session_epoch > 0)
+        .then(|| Reply::Response(ended.into()))
 }
 
 /// The name and the id of each topic in a request. It usually has only one of the two.
 pub(super) fn topics_in(body: &mut Request) -> Vec<(StrBytes, Uuid)> {
-    requests::targets(body).into_iter().filter_map(|it| it.topic).map(|it| (it.name, it.id)).collect()
+    requests::targets(body)
+        .into_iter()
+        .filter_map(|it| it.topic)
+        .map(|it| (it.name, it.id))
+        .collect()
 }
 
 pub(super) fn refusal(body: &Request, version: i16, error: ErrorCode, message: &str) -> Reply {
@@ -282,8 +356,13 @@ pub(super) fn refusal(body: &Request, version: i16, error: ErrorCode, message: &
 /// Clients take an error of the whole response for one of the session, so each partition has it.
 fn refused_fetch(fetch: &FetchRequest, error: ErrorCode) -> FetchResponse {
     let topics = fetch.topics.iter().map(|topic| {
-        let failed = PartitionData::default().with_error_code(error.code()).with_high_watermark(-1);
-        let partitions = topic.partitions.iter().map(|it| failed.clone().with_partition_index(it.partition));
+        let failed = PartitionData::default()
+            .with_error_code(error.code())
+            .with_high_watermark(-1);
+        let partitions = topic
+            .partitions
+            .iter()
+            .map(|it| failed.clone().with_partition_index(it.partition));
         FetchableTopicResponse::default()
             .with_topic(topic.topic.clone())
             .with_topic_id(topic.topic_id)

@@ -28,7 +28,12 @@ impl FaultFilters {
     /// The filters of an API that clients call.
     pub fn of(api: ApiKey) -> Self {
         use ApiKey::*;
-        let none = Self { group: false, topic: false, partition: false, topic_of_group: false };
+        let none = Self {
+            group: false,
+            topic: false,
+            partition: false,
+            topic_of_group: false,
+        };
         match api {
             Produce
             | Fetch
@@ -40,7 +45,11 @@ impl FaultFilters {
             | WriteTxnMarkers
             | ElectLeaders
             | AlterPartitionReassignments
-            | AlterReplicaLogDirs => Self { topic: true, partition: true, ..none },
+            | AlterReplicaLogDirs => Self {
+                topic: true,
+                partition: true,
+                ..none
+            },
             OffsetCommit
             | OffsetFetch
             | OffsetDelete
@@ -53,20 +62,33 @@ impl FaultFilters {
             | ReadShareGroupState
             | WriteShareGroupState
             | DeleteShareGroupState
-            | ReadShareGroupStateSummary => {
-                Self { group: true, topic: true, partition: true, topic_of_group: true }
-            }
-            DeleteShareGroupOffsets => Self { group: true, topic: true, topic_of_group: true, ..none },
-            DescribeConfigs | AlterConfigs | IncrementalAlterConfigs => {
-                Self { group: true, topic: true, ..none }
-            }
+            | ReadShareGroupStateSummary => Self {
+                group: true,
+                topic: true,
+                partition: true,
+                topic_of_group: true,
+            },
+            DeleteShareGroupOffsets => Self {
+                group: true,
+                topic: true,
+                topic_of_group: true,
+                ..none
+            },
+            DescribeConfigs | AlterConfigs | IncrementalAlterConfigs => Self {
+                group: true,
+                topic: true,
+                ..none
+            },
             Metadata
             | DescribeTopicPartitions
             | CreateTopics
             | DeleteTopics
             | CreatePartitions
             | DescribeLogDirs
-            | ListPartitionReassignments => Self { topic: true, ..none },
+            | ListPartitionReassignments => Self {
+                topic: true,
+                ..none
+            },
             FindCoordinator
             | JoinGroup
             | SyncGroup
@@ -78,7 +100,10 @@ impl FaultFilters {
             | ConsumerGroupDescribe
             | ShareGroupHeartbeat
             | ShareGroupDescribe
-            | AddOffsetsToTxn => Self { group: true, ..none },
+            | AddOffsetsToTxn => Self {
+                group: true,
+                ..none
+            },
             _ => none,
         }
     }
@@ -94,15 +119,25 @@ pub(super) fn targets(request: &mut Request) -> Vec<Target> {
         all.push(target);
         true
     });
-    let with_topics: SortedSet<StrBytes> = all.iter().filter_map(|target| target.group.clone()).collect();
+    let with_topics: SortedSet<StrBytes> = all
+        .iter()
+        .filter_map(|target| target.group.clone())
+        .collect();
     let mut add = |target: Target| {
-        if !target.group.as_ref().is_some_and(|group| with_topics.contains(group)) {
+        if !target
+            .group
+            .as_ref()
+            .is_some_and(|group| with_topics.contains(group))
+        {
             all.push(target);
         }
         true
     };
     if let Some(group) = only_group(request) {
-        add(Target { group: Some(group), ..Target::default() });
+        add(Target {
+            group: Some(group),
+            ..Target::default()
+        });
     }
     retain_groups(request, &mut add);
     all
@@ -111,7 +146,11 @@ pub(super) fn targets(request: &mut Request) -> Vec<Target> {
 /// The group of a request that is not batched.
 fn only_group(request: &Request) -> Option<StrBytes> {
     let group: &StrBytes = match request {
-        Request::FindCoordinator(it) if it.key_type == GROUP_KEY && it.coordinator_keys.is_empty() => &it.key,
+        Request::FindCoordinator(it)
+            if it.key_type == GROUP_KEY && it.coordinator_keys.is_empty() =>
+        {
+            &it.key
+        }
         Request::JoinGroup(it) => &it.group_id,
         Request::SyncGroup(it) => &it.group_id,
         Request::Heartbeat(it) => &it.group_id,
@@ -142,16 +181,23 @@ pub(super) fn retain_groups(request: &mut Request, keep: Keep<'_>) {
     let mut next = 0..;
     let mut visit = |group: Option<&StrBytes>| {
         let at = next.next().unwrap_or_default();
-        keep(Target { group: group.cloned(), at, ..Target::default() })
+        keep(Target {
+            group: group.cloned(),
+            at,
+            ..Target::default()
+        })
     };
     let mut resource = |kind, name: &StrBytes| visit((kind == Resource::GROUP).then_some(name));
     match request {
-        Request::DescribeConfigs(it) => {
-            it.resources.retain(|it| resource(it.resource_type, &it.resource_name))
-        }
-        Request::AlterConfigs(it) => it.resources.retain(|it| resource(it.resource_type, &it.resource_name)),
+        Request::DescribeConfigs(it) => it
+            .resources
+            .retain(|it| resource(it.resource_type, &it.resource_name)),
+        Request::AlterConfigs(it) => it
+            .resources
+            .retain(|it| resource(it.resource_type, &it.resource_name)),
         Request::IncrementalAlterConfigs(it) => {
-            it.resources.retain(|it| resource(it.resource_type, &it.resource_name));
+            it.resources
+                .retain(|it| resource(it.resource_type, &it.resource_name));
         }
         Request::FindCoordinator(it) if it.key_type == GROUP_KEY => {
             it.coordinator_keys.retain(|it| visit(Some(it)))
@@ -168,7 +214,12 @@ pub(super) fn retain_groups(request: &mut Request, keep: Keep<'_>) {
 
 /// Visits the partitions of a request, and its topics without partitions. A topic is removed with its last partition.
 pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
-    let mut visitor = Visitor { keep, group: only_group(request), list_at: 0, at: 0 };
+    let mut visitor = Visitor {
+        keep,
+        group: only_group(request),
+        list_at: 0,
+        at: 0,
+    };
     // A row is the list of topics, a topic's `[name; id]`, its list of partitions, and a partition's index.
     macro_rules! partitions {
         ($topics:expr, $key:tt, $partitions:ident $(. $index:ident)?) => {
@@ -185,12 +236,22 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
     }
     macro_rules! resources {
         ($request:ident) => {
-            for resource in $request.resources.iter().filter(|it| it.resource_type == Resource::TOPIC) {
-                visitor.topic(Topic { name: resource.resource_name.clone(), ..Topic::default() });
+            for resource in $request
+                .resources
+                .iter()
+                .filter(|it| it.resource_type == Resource::TOPIC)
+            {
+                visitor.topic(Topic {
+                    name: resource.resource_name.clone(),
+                    ..Topic::default()
+                });
             }
         };
     }
-    let optional = |name: &Option<TopicName>, id| Topic { name: name.clone().unwrap_or_default().0, id };
+    let optional = |name: &Option<TopicName>, id| Topic {
+        name: name.clone().unwrap_or_default().0,
+        id,
+    };
     match request {
         Request::Produce(it) => partitions!(it.topic_data, [name; topic_id], partition_data.index),
         Request::Fetch(it) => partitions!(it.topics, [topic; topic_id], partitions.partition),
@@ -201,19 +262,35 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
         Request::AlterPartitionReassignments(it) => {
             partitions!(it.topics, [name;], partitions.partition_index)
         }
-        Request::OffsetCommit(it) => partitions!(it.topics, [name; topic_id], partitions.partition_index),
-        Request::TxnOffsetCommit(it) => partitions!(it.topics, [name; topic_id], partitions.partition_index),
+        Request::OffsetCommit(it) => {
+            partitions!(it.topics, [name; topic_id], partitions.partition_index)
+        }
+        Request::TxnOffsetCommit(it) => {
+            partitions!(it.topics, [name; topic_id], partitions.partition_index)
+        }
         Request::OffsetDelete(it) => partitions!(it.topics, [name;], partitions.partition_index),
         Request::ShareFetch(it) => partitions!(it.topics, [; topic_id], partitions.partition_index),
-        Request::ShareAcknowledge(it) => partitions!(it.topics, [; topic_id], partitions.partition_index),
+        Request::ShareAcknowledge(it) => {
+            partitions!(it.topics, [; topic_id], partitions.partition_index)
+        }
         Request::AlterShareGroupOffsets(it) => {
             partitions!(it.topics, [topic_name;], partitions.partition_index)
         }
-        Request::InitializeShareGroupState(it) => partitions!(it.topics, [; topic_id], partitions.partition),
-        Request::ReadShareGroupState(it) => partitions!(it.topics, [; topic_id], partitions.partition),
-        Request::WriteShareGroupState(it) => partitions!(it.topics, [; topic_id], partitions.partition),
-        Request::DeleteShareGroupState(it) => partitions!(it.topics, [; topic_id], partitions.partition),
-        Request::ReadShareGroupStateSummary(it) => partitions!(it.topics, [; topic_id], partitions.partition),
+        Request::InitializeShareGroupState(it) => {
+            partitions!(it.topics, [; topic_id], partitions.partition)
+        }
+        Request::ReadShareGroupState(it) => {
+            partitions!(it.topics, [; topic_id], partitions.partition)
+        }
+        Request::WriteShareGroupState(it) => {
+            partitions!(it.topics, [; topic_id], partitions.partition)
+        }
+        Request::DeleteShareGroupState(it) => {
+            partitions!(it.topics, [; topic_id], partitions.partition)
+        }
+        Request::ReadShareGroupStateSummary(it) => {
+            partitions!(it.topics, [; topic_id], partitions.partition)
+        }
         Request::ElectLeaders(it) => {
             if let Some(topics) = &mut it.topic_partitions {
                 partitions!(topics, [topic;], partitions);
@@ -221,7 +298,9 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
         }
         // The response has one list for all directories.
         Request::AlterReplicaLogDirs(it) => {
-            it.dirs.iter_mut().for_each(|dir| partitions!(dir.topics, [name;], partitions));
+            it.dirs
+                .iter_mut()
+                .for_each(|dir| partitions!(dir.topics, [name;], partitions));
         }
         Request::AddPartitionsToTxn(it) => {
             partitions!(it.v3_and_below_topics, [name;], partitions);
@@ -241,14 +320,18 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
                 partitions!(topics, [name;], partition_indexes);
             }
             for (list_at, group) in it.groups.iter_mut().enumerate() {
-                let Some(topics) = &mut group.topics else { continue };
+                let Some(topics) = &mut group.topics else {
+                    continue;
+                };
                 visitor.begin_list(list_at, Some(&group.group_id));
                 partitions!(topics, [name; topic_id], partition_indexes);
             }
         }
         Request::DescribeShareGroupOffsets(it) => {
             for (list_at, group) in it.groups.iter_mut().enumerate() {
-                let Some(topics) = &mut group.topics else { continue };
+                let Some(topics) = &mut group.topics else {
+                    continue;
+                };
                 visitor.begin_list(list_at, Some(&group.group_id));
                 partitions!(topics, [topic_name;], partitions);
             }
@@ -260,13 +343,21 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
         Request::ListPartitionReassignments(it) => topics!(it.topics.iter().flatten(), [name;]),
         Request::DeleteShareGroupOffsets(it) => topics!(it.topics.iter(), [topic_name;]),
         Request::Metadata(it) => {
-            it.topics.iter().flatten().for_each(|it| visitor.topic(optional(&it.name, it.topic_id)));
+            it.topics
+                .iter()
+                .flatten()
+                .for_each(|it| visitor.topic(optional(&it.name, it.topic_id)));
         }
         Request::DeleteTopics(it) => {
-            it.topics.iter().for_each(|it| visitor.topic(optional(&it.name, it.topic_id)));
-            it.topic_names
+            it.topics
                 .iter()
-                .for_each(|it| visitor.topic(Topic { name: it.0.clone(), ..Topic::default() }));
+                .for_each(|it| visitor.topic(optional(&it.name, it.topic_id)));
+            it.topic_names.iter().for_each(|it| {
+                visitor.topic(Topic {
+                    name: it.0.clone(),
+                    ..Topic::default()
+                })
+            });
         }
         Request::DescribeConfigs(it) => resources!(it),
         Request::AlterConfigs(it) => resources!(it),
@@ -291,7 +382,14 @@ impl Visitor<'_> {
     fn visit(&mut self, topic: &Topic, partition: Option<i32>, partition_at: usize) -> bool {
         let Self { list_at, at, .. } = *self;
         let (group, topic) = (self.group.clone(), Some(topic.clone()));
-        (self.keep)(Target { group, topic, partition, at, partition_at, list_at })
+        (self.keep)(Target {
+            group,
+            topic,
+            partition,
+            at,
+            partition_at,
+            list_at,
+        })
     }
 
     fn topic(&mut self, topic: Topic) {
@@ -300,13 +398,19 @@ impl Visitor<'_> {
     }
 
     /// Returns false if the topic has lost all its partitions.
-    fn partitions<P>(&mut self, topic: Topic, partitions: &mut Vec<P>, index: fn(&P) -> i32) -> bool {
+    fn partitions<P>(
+        &mut self,
+        topic: Topic,
+        partitions: &mut Vec<P>,
+        index: fn(&P) -> i32,
+    ) -> bool {
         if partitions.is_empty() {
             self.topic(topic);
             return true;
         }
         let mut next = 0..;
-        partitions.retain(|it| self.visit(&topic, Some(index(it)), next.next().unwrap_or_default()));
+        partitions
+            .retain(|it| self.visit(&topic, Some(index(it)), next.next().unwrap_or_default()));
         self.at += 1;
         !partitions.is_empty()
     }

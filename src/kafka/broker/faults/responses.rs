@@ -17,7 +17,11 @@ fn message() -> Option<StrBytes> {
 
 /// Puts a part that was taken out of a request into the response, at the position that it had in the request.
 pub(super) fn add(response: &mut Response, failure: &Failure) {
-    match (&failure.target.group, &failure.target.topic, failure.target.partition) {
+    match (
+        &failure.target.group,
+        &failure.target.topic,
+        failure.target.partition,
+    ) {
         (_, Some(topic), Some(index)) => add_partition(response, failure, topic, index),
         (Some(group), ..) => add_group(response, failure, group),
         _ => {}
@@ -42,10 +46,18 @@ fn add_group(response: &mut Response, failure: &Failure, group: &StrBytes) {
         Response::FindCoordinator(it) => {
             entry!(it.coordinators, key: name, node_id: BrokerId(-1), port: -1, error_message: error_message);
         }
-        Response::DescribeGroups(it) => entry!(it.groups, group_id: id, error_message: error_message),
-        Response::DeleteGroups(it) => entry!(it.results, group_id: id, error_message: error_message),
-        Response::ConsumerGroupDescribe(it) => entry!(it.groups, group_id: id, error_message: error_message),
-        Response::ShareGroupDescribe(it) => entry!(it.groups, group_id: id, error_message: error_message),
+        Response::DescribeGroups(it) => {
+            entry!(it.groups, group_id: id, error_message: error_message)
+        }
+        Response::DeleteGroups(it) => {
+            entry!(it.results, group_id: id, error_message: error_message)
+        }
+        Response::ConsumerGroupDescribe(it) => {
+            entry!(it.groups, group_id: id, error_message: error_message)
+        }
+        Response::ShareGroupDescribe(it) => {
+            entry!(it.groups, group_id: id, error_message: error_message)
+        }
         Response::OffsetFetch(it) => entry!(it.groups, group_id: id),
         Response::DescribeShareGroupOffsets(it) => {
             entry!(it.groups, group_id: id, error_message: error_message)
@@ -58,7 +70,11 @@ fn add_group(response: &mut Response, failure: &Failure, group: &StrBytes) {
 }
 
 fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, index: i32) {
-    let Failure { target, error, has_acknowledgements } = failure;
+    let Failure {
+        target,
+        error,
+        has_acknowledgements,
+    } = failure;
     let code = error.code();
     // A row is the list of topics, a topic's `[name; id]`, its list of partitions, a partition's index, and other fields.
     macro_rules! entry {
@@ -85,14 +101,18 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
         Response::Fetch(it) => {
             entry!(it.responses, [topic; topic_id], partitions.partition_index, error_code: code, high_watermark: -1);
         }
-        Response::ListOffsets(it) => entry!(it.topics, [name;], partitions.partition_index, error_code: code),
+        Response::ListOffsets(it) => {
+            entry!(it.topics, [name;], partitions.partition_index, error_code: code)
+        }
         Response::DeleteRecords(it) => {
             entry!(it.topics, [name;], partitions.partition_index, error_code: code, low_watermark: -1);
         }
         Response::OffsetForLeaderEpoch(it) => {
             entry!(it.topics, [topic;], partitions.partition, error_code: code)
         }
-        Response::DescribeProducers(it) => with_message!(it.topics, [name;], partitions.partition_index),
+        Response::DescribeProducers(it) => {
+            with_message!(it.topics, [name;], partitions.partition_index)
+        }
         Response::AlterPartitionReassignments(it) => {
             with_message!(it.responses, [name;], partitions.partition_index)
         }
@@ -114,7 +134,9 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
         // Each version has only one of the two lists on the wire.
         Response::OffsetFetch(it) => {
             entry!(it.topics, [name;], partitions.partition_index, error_code: code, committed_offset: -1);
-            if let Some(group) = nth_or_first(&mut it.groups, target.list_at, |it| is_group(&it.group_id)) {
+            if let Some(group) =
+                nth_or_first(&mut it.groups, target.list_at, |it| is_group(&it.group_id))
+            {
                 entry!(group.topics, [name; topic_id], partitions.partition_index, error_code: code, committed_offset: -1);
             }
         }
@@ -137,28 +159,46 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
             }
             let acknowledged = if *has_acknowledgements { code } else { 0 };
             // The default would name broker 0 as the new leader.
-            let unknown = share_fetch_response::LeaderIdAndEpoch { leader_id: -1, leader_epoch: -1 };
+            let unknown = share_fetch_response::LeaderIdAndEpoch {
+                leader_id: -1,
+                leader_epoch: -1,
+            };
             with_message!(it.responses, [; topic_id], partitions.partition_index,
                 acknowledge_error_code: acknowledged, current_leader: unknown);
         }
         Response::ShareAcknowledge(it) => {
-            let unknown = share_acknowledge_response::LeaderIdAndEpoch { leader_id: -1, leader_epoch: -1 };
+            let unknown = share_acknowledge_response::LeaderIdAndEpoch {
+                leader_id: -1,
+                leader_epoch: -1,
+            };
             with_message!(it.responses, [; topic_id], partitions.partition_index, current_leader: unknown);
         }
         Response::DescribeShareGroupOffsets(it) => {
-            if let Some(group) = nth_or_first(&mut it.groups, target.list_at, |it| is_group(&it.group_id)) {
+            if let Some(group) =
+                nth_or_first(&mut it.groups, target.list_at, |it| is_group(&it.group_id))
+            {
                 with_message!(group.topics, [topic_name; topic_id], partitions.partition_index, start_offset: -1);
             }
         }
         Response::AlterShareGroupOffsets(it) => {
-            with_message!(it.responses, [topic_name; topic_id], partitions.partition_index);
+            with_message!(
+                it.responses,
+                [topic_name; topic_id],
+                partitions.partition_index
+            );
         }
         Response::InitializeShareGroupState(it) => {
             with_message!(it.results, [; topic_id], partitions.partition)
         }
-        Response::ReadShareGroupState(it) => with_message!(it.results, [; topic_id], partitions.partition),
-        Response::WriteShareGroupState(it) => with_message!(it.results, [; topic_id], partitions.partition),
-        Response::DeleteShareGroupState(it) => with_message!(it.results, [; topic_id], partitions.partition),
+        Response::ReadShareGroupState(it) => {
+            with_message!(it.results, [; topic_id], partitions.partition)
+        }
+        Response::WriteShareGroupState(it) => {
+            with_message!(it.results, [; topic_id], partitions.partition)
+        }
+        Response::DeleteShareGroupState(it) => {
+            with_message!(it.results, [; topic_id], partitions.partition)
+        }
         Response::ReadShareGroupStateSummary(it) => {
             with_message!(it.results, [; topic_id], partitions.partition)
         }
@@ -175,6 +215,10 @@ fn insert<T: Default>(list: &mut Vec<T>, at: usize) -> &mut T {
 
 /// The entry at `at` if it fits, or else the first one that does. A request may name a group twice.
 fn nth_or_first<T>(list: &mut [T], at: usize, fits: impl Fn(&T) -> bool) -> Option<&mut T> {
-    let at = if list.get(at).is_some_and(&fits) { at } else { list.iter().position(fits)? };
+    let at = if list.get(at).is_some_and(&fits) {
+        at
+    } else {
+        list.iter().position(fits)?
+    };
     list.get_mut(at)
 }

@@ -54,7 +54,14 @@ pub struct FaultRule {
 impl FaultRule {
     /// A rule that matches every request.
     pub fn new(id: u32, fault: Fault) -> Self {
-        Self { id, fault, client_id: None, group_id: None, topic: None, partition: None }
+        Self {
+            id,
+            fault,
+            client_id: None,
+            group_id: None,
+            topic: None,
+            partition: None,
+        }
     }
 
     pub(super) fn has_filter(&self) -> bool {
@@ -62,19 +69,32 @@ impl FaultRule {
     }
 
     pub(super) fn matches(&self, target: &Target) -> bool {
-        let is_topic = |name: &String| target.topic.as_ref().is_some_and(|topic| topic.name == **name);
+        let is_topic = |name: &String| {
+            target
+                .topic
+                .as_ref()
+                .is_some_and(|topic| topic.name == **name)
+        };
         self.is_group(target)
             && self.topic.as_ref().is_none_or(is_topic)
-            && self.partition.is_none_or(|partition| target.partition == Some(partition))
+            && self
+                .partition
+                .is_none_or(|partition| target.partition == Some(partition))
     }
 
     /// True if the rule's error applies to `target`, in a request that matches. `topic` only selects requests.
     pub(super) fn covers(&self, target: &Target) -> bool {
-        if self.partition.is_some() { self.matches(target) } else { self.is_group(target) }
+        if self.partition.is_some() {
+            self.matches(target)
+        } else {
+            self.is_group(target)
+        }
     }
 
     fn is_group(&self, target: &Target) -> bool {
-        self.group_id.as_deref().is_none_or(|group| target.group.as_deref() == Some(group))
+        self.group_id
+            .as_deref()
+            .is_none_or(|group| target.group.as_deref() == Some(group))
     }
 }
 
@@ -94,7 +114,9 @@ impl<'a> FaultHit<'a> {
         Self {
             client_id,
             group_id: target.and_then(|it| it.group.as_deref()),
-            topic: target.and_then(|it| it.topic.as_ref()).map(|topic| topic.name.as_str()),
+            topic: target
+                .and_then(|it| it.topic.as_ref())
+                .map(|topic| topic.name.as_str()),
             partition: target.and_then(|it| it.partition),
         }
     }

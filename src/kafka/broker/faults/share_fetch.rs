@@ -12,26 +12,39 @@ pub(super) fn name_all(fetch: &mut ShareFetchRequest, logs: Vec<LogId>) {
     let named: SortedSet<LogId> = partitions(fetch).map(|(log, _)| log).collect();
     for log in logs.into_iter().filter(|log| !named.contains(log)) {
         let partition = FetchPartition::default().with_partition_index(log.partition.0);
-        match fetch.topics.last_mut().filter(|topic| topic.topic_id == log.topic_id.0) {
+        match fetch
+            .topics
+            .last_mut()
+            .filter(|topic| topic.topic_id == log.topic_id.0)
+        {
             Some(topic) => topic.partitions.push(partition),
-            None => fetch
-                .topics
-                .push(FetchTopic::default().with_topic_id(log.topic_id.0).with_partitions(vec![partition])),
+            None => fetch.topics.push(
+                FetchTopic::default()
+                    .with_topic_id(log.topic_id.0)
+                    .with_partitions(vec![partition]),
+            ),
         }
     }
 }
 
 /// The partitions for which a ShareFetch has acknowledgements.
 pub(super) fn acknowledged(request: &Request) -> SortedSet<LogId> {
-    let Request::ShareFetch(fetch) = request else { return SortedSet::new() };
-    partitions(fetch).filter(|(_, it)| !it.acknowledgement_batches.is_empty()).map(|(log, _)| log).collect()
+    let Request::ShareFetch(fetch) = request else {
+        return SortedSet::new();
+    };
+    partitions(fetch)
+        .filter(|(_, it)| !it.acknowledgement_batches.is_empty())
+        .map(|(log, _)| log)
+        .collect()
 }
 
 fn partitions(fetch: &ShareFetchRequest) -> impl Iterator<Item = (LogId, &FetchPartition)> {
     fetch.topics.iter().flat_map(|topic| {
         let topic_id = TopicId(topic.topic_id);
-        let log =
-            move |it: &FetchPartition| LogId { topic_id, partition: PartitionIndex(it.partition_index) };
+        let log = move |it: &FetchPartition| LogId {
+            topic_id,
+            partition: PartitionIndex(it.partition_index),
+        };
         topic.partitions.iter().map(move |it| (log(it), it))
     })
 }

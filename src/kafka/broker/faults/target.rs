@@ -12,7 +12,8 @@ pub(super) struct Topic {
 
 impl Topic {
     pub fn is(&self, other: &Topic) -> bool {
-        (!self.name.is_empty() && self.name == other.name) || (!self.id.is_nil() && self.id == other.id)
+        (!self.name.is_empty() && self.name == other.name)
+            || (!self.id.is_nil() && self.id == other.id)
     }
 }
 
@@ -32,7 +33,10 @@ pub(super) struct Target {
 
 impl Target {
     pub fn log(&self) -> Option<LogId> {
-        Some(LogId { topic_id: TopicId(self.topic.as_ref()?.id), partition: PartitionIndex(self.partition?) })
+        Some(LogId {
+            topic_id: TopicId(self.topic.as_ref()?.id),
+            partition: PartitionIndex(self.partition?),
+        })
     }
 }
 

@@ -66,14 +66,28 @@ impl GroupClient {
     }
 
     /// Partitions that don't exist are left out, and deleted topics are forgotten now and then, so that a client can't fill the memory.
-    fn add(&mut self, image: &MetadataImage, name: &str, id: Uuid, indexes: &mut dyn Iterator<Item = i32>) {
-        let Some((id, name)) = topic_in_request(image, name, id) else { return };
-        let count = image.topic(id).map_or(0, |topic| topic.partitions.len() as i32);
+    fn add(
+        &mut self,
+        image: &MetadataImage,
+        name: &str,
+        id: Uuid,
+        indexes: &mut dyn Iterator<Item = i32>,
+    ) {
+        let Some((id, name)) = topic_in_request(image, name, id) else {
+            return;
+        };
+        let count = image
+            .topic(id)
+            .map_or(0, |topic| topic.partitions.len() as i32);
 
         if !self.partitions.contains_key(&name) && self.partitions.len().is_power_of_two() {
-            self.partitions.retain(|name, _| image.topic_id(name).is_some());
+            self.partitions
+                .retain(|name, _| image.topic_id(name).is_some());
         }
-        self.partitions.entry(name).or_default().extend(indexes.filter(|index| (0..count).contains(index)));
+        self.partitions
+            .entry(name)
+            .or_default()
+            .extend(indexes.filter(|index| (0..count).contains(index)));
     }
 }
 
@@ -87,9 +101,14 @@ struct Sender<'a> {
 
 impl GroupClients {
     fn entry(&mut self, group: &str, sender: &Sender) -> &mut GroupClient {
-        let key = Key { group: group.to_owned(), client_id: sender.client_id.to_owned() };
+        let key = Key {
+            group: group.to_owned(),
+            client_id: sender.client_id.to_owned(),
+        };
         if !self.all.contains_key(&key) {
-            self.forget_oldest(CLOSED_MAX, &|client| !sender.connections.is_open(client.conn));
+            self.forget_oldest(CLOSED_MAX, &|client| {
+                !sender.connections.is_open(client.conn)
+            });
             self.forget_oldest(GROUP_CLIENTS_MAX, &|_| true);
         }
 
@@ -109,8 +128,9 @@ impl GroupClients {
     fn forget_oldest(&mut self, most: usize, is_of_kind: &dyn Fn(&GroupClient) -> bool) {
         let of_kind = || self.all.iter().filter(|(_, client)| is_of_kind(client));
         if of_kind().count() >= most
-            && let Some(oldest) =
-                of_kind().min_by_key(|(_, client)| client.used_at).map(|(key, _)| key.clone())
+            && let Some(oldest) = of_kind()
+                .min_by_key(|(_, client)| client.used_at)
+                .map(|(key, _)| key.clone())
         {
             self.all.remove(&oldest);
         }
@@ -118,10 +138,13 @@ impl GroupClients {
 
     pub(super) fn report(&self, connections: &Connections) -> Vec<GroupClientReport> {
         let reports = self.all.iter().map(|(key, client)| {
-            let topics = client.partitions.iter().map(|(name, partitions)| TopicReport {
-                name: name.clone(),
-                partitions: partitions.iter().copied().collect(),
-            });
+            let topics = client
+                .partitions
+                .iter()
+                .map(|(name, partitions)| TopicReport {
+                    name: name.clone(),
+                    partitions: partitions.iter().copied().collect(),
+                });
             GroupClientReport {
                 group: key.group.clone(),
                 client_id: key.client_id.clone(),
@@ -144,13 +167,20 @@ impl Broker {
         client_id: &str,
         request: &Request,
     ) {
-        let sender = &Sender { conn, client_id, date, connections: &self.connections };
+        let sender = &Sender {
+            conn,
+            client_id,
+            date,
+            connections: &self.connections,
+        };
         let clients = &mut self.activity.group_clients;
         let image = &self.image;
 
         match request {
             Request::JoinGroup(join) => clients.entry(&join.group_id, sender).join(),
-            Request::LeaveGroup(leave) => clients.entry(&leave.group_id, sender).left_at = Some(date),
+            Request::LeaveGroup(leave) => {
+                clients.entry(&leave.group_id, sender).left_at = Some(date)
+            }
             // A member joins with epoch 0, and leaves with a negative one (KIP-848).
             Request::ConsumerGroupHeartbeat(heartbeat) => match heartbeat.member_epoch {
                 0 => clients.entry(&heartbeat.group_id, sender).join(),
@@ -166,7 +196,12 @@ impl Broker {
                 }
             }
             Request::OffsetFetch(fetch) => {
-                for group in fetch.groups.iter().map(|it| &it.group_id).chain([&fetch.group_id]) {
+                for group in fetch
+                    .groups
+                    .iter()
+                    .map(|it| &it.group_id)
+                    .chain([&fetch.group_id])
+                {
                     if let Some(dates) = self.activity.group_dates.get_mut(group.as_str()) {
                         dates.first_offset_fetch_at.get_or_insert(date.0);
                     }
@@ -175,7 +210,12 @@ impl Broker {
                 // Up to version 7, a request has one group.
                 for topic in fetch.topics.iter().flatten() {
                     let indexes = &mut topic.partition_indexes.iter().copied();
-                    clients.entry(&fetch.group_id, sender).add(image, &topic.name, Uuid::nil(), indexes);
+                    clients.entry(&fetch.group_id, sender).add(
+                        image,
+                        &topic.name,
+                        Uuid::nil(),
+                        indexes,
+                    );
                 }
                 for group in &fetch.groups {
                     for topic in group.topics.iter().flatten() {

@@ -48,12 +48,19 @@ impl ClientActivity {
     /// Notes when a group changes its state.
     pub(super) fn note_event(&mut self, date: Instant, event: &ClusterEvent) {
         match event {
-            ClusterEvent::GroupState { group, state: "Empty" | "Dead", .. } => {
+            ClusterEvent::GroupState {
+                group,
+                state: "Empty" | "Dead",
+                ..
+            } => {
                 self.group_dates.remove(group);
             }
             ClusterEvent::GroupState { group, .. } => {
                 let new = || GroupDates::new(date.0);
-                self.group_dates.entry(group.clone()).or_insert_with(new).changed_at = date.0;
+                self.group_dates
+                    .entry(group.clone())
+                    .or_insert_with(new)
+                    .changed_at = date.0;
             }
             _ => {}
         }
@@ -111,12 +118,18 @@ pub fn progress(broker: &mut Broker, now: Instant, probes: &[Probe]) -> Progress
 
     let has_current_metadata =
         broker.is_running() && broker.quorum.leader().is_some() && !broker.replicas.is_suspended();
-    let registrations =
-        broker.image.brokers().map(|(_, it)| Registration { epoch: it.epoch.0, is_active: it.is_active() });
+    let registrations = broker.image.brokers().map(|(_, it)| Registration {
+        epoch: it.epoch.0,
+        is_active: it.is_active(),
+    });
     let topics = broker.image.topics().map(|(id, topic)| Topic {
         name: topic.name.clone(),
         id: id.0.to_string(),
-        leader_epochs: topic.partitions.values().map(|it| it.leader_epoch.0).collect(),
+        leader_epochs: topic
+            .partitions
+            .values()
+            .map(|it| it.leader_epoch.0)
+            .collect(),
     });
     let mut progress = Progress {
         id: broker.config.node_id.0,
@@ -129,14 +142,24 @@ pub fn progress(broker: &mut Broker, now: Instant, probes: &[Probe]) -> Progress
         groups: Vec::new(),
         group_clients: broker.activity.group_clients.report(&broker.connections),
         unknown_topics: broker.activity.unknown_topics.report(&broker.connections),
-        search_results: probes.iter().map(|probe| broker.probe(now, *probe)).collect(),
+        search_results: probes
+            .iter()
+            .map(|probe| broker.probe(now, *probe))
+            .collect(),
     };
 
     for partition in broker.coordinators.groups.led() {
-        let Some(groups) = group_progress(&mut broker.coordinators.groups, partition) else { continue };
+        let Some(groups) = group_progress(&mut broker.coordinators.groups, partition) else {
+            continue;
+        };
         progress.coordinated.push(partition.0);
         for mut group in groups {
-            group.dates = broker.activity.group_dates.get(&group.name).copied().unwrap_or_default();
+            group.dates = broker
+                .activity
+                .group_dates
+                .get(&group.name)
+                .copied()
+                .unwrap_or_default();
             progress.groups.push(group);
         }
     }
@@ -147,7 +170,11 @@ pub fn progress(broker: &mut Broker, now: Instant, probes: &[Probe]) -> Progress
 
 /// Finds the topic that a request names. Newer versions of a request have its id instead of its name.
 fn topic_in_request(image: &MetadataImage, name: &str, id: Uuid) -> Option<(TopicId, TopicName)> {
-    let id = if name.is_empty() { TopicId(id) } else { image.topic_id(&TopicName::from(name))? };
+    let id = if name.is_empty() {
+        TopicId(id)
+    } else {
+        image.topic_id(&TopicName::from(name))?
+    };
     Some((id, image.topic(id)?.name.clone()))
 }
 
@@ -160,7 +187,9 @@ impl Broker {
         client_id: &str,
         request: &Request,
     ) {
-        let Some(conn) = self.conn_of(token) else { return };
+        let Some(conn) = self.conn_of(token) else {
+            return;
+        };
         let date = self.fx.skew().date(now);
 
         match request {
@@ -175,8 +204,12 @@ impl Broker {
     fn led_logs(&self) -> Vec<Log> {
         let mut logs = SortedMap::new();
         for (id, partition, _) in self.replicas.glances() {
-            let Some((epoch, start, _)) = self.replicas.led(id) else { continue };
-            let Some(log) = self.replicas.log(partition) else { continue };
+            let Some((epoch, start, _)) = self.replicas.led(id) else {
+                continue;
+            };
+            let Some(log) = self.replicas.log(partition) else {
+                continue;
+            };
             let report = Log {
                 topic_id: id.topic_id.0.to_string(),
                 partition: id.partition.0,

@@ -33,7 +33,11 @@ pub struct Probe {
 impl Probe {
     /// With `read_committed`, the search passes over aborted records.
     pub fn new(log: LogId, from: Offset, read_committed: bool) -> Self {
-        Self { log, from, read_committed }
+        Self {
+            log,
+            from,
+            read_committed,
+        }
     }
 }
 
@@ -62,8 +66,15 @@ impl Broker {
         }
 
         let partition = self.partition_of(probe.log)?;
-        let turn = &mut Turn { now, fx: &mut self.fx };
-        match self.replicas.read_local(turn, &partition, probe.from, PROBE_BYTES).ok()? {
+        let turn = &mut Turn {
+            now,
+            fx: &mut self.fx,
+        };
+        match self
+            .replicas
+            .read_local(turn, &partition, probe.from, PROBE_BYTES)
+            .ok()?
+        {
             LocalRead::Batches(bytes) => self.search(probe, &bytes),
             LocalRead::Pending(id) => {
                 self.probes.reading.insert(id, probe);
@@ -85,24 +96,33 @@ impl Broker {
     }
 
     fn partition_of(&self, log: LogId) -> Option<TopicPartition> {
-        Some(TopicPartition { topic: self.image.topic(log.topic_id)?.name.clone(), partition: log.partition })
+        Some(TopicPartition {
+            topic: self.image.topic(log.topic_id)?.name.clone(),
+            partition: log.partition,
+        })
     }
 
     /// Passes markers, aborted records and what compaction has removed. It stops where consumers must wait.
     fn search(&self, probe: Probe, bytes: &Bytes) -> Option<SearchResult> {
         let log = self.replicas.log(&self.partition_of(probe.log)?)?;
         let (_, _, high_watermark) = self.replicas.led(probe.log)?;
-        let readable_end =
-            if probe.read_committed { log.last_stable_offset(high_watermark) } else { high_watermark };
-        let readable =
-            batches(bytes).flatten().take_while(|(header, _)| header.next_offset() <= readable_end);
+        let readable_end = if probe.read_committed {
+            log.last_stable_offset(high_watermark)
+        } else {
+            high_watermark
+        };
+        let readable = batches(bytes)
+            .flatten()
+            .take_while(|(header, _)| header.next_offset() <= readable_end);
 
         let mut offset = probe.from;
         for (header, range) in readable {
             let is_aborted = || {
                 let aborted = log.aborted_between(header.base_offset, header.next_offset());
                 header.is_transactional()
-                    && aborted.iter().any(|txn| Some(txn.producer_id) == header.producer_id)
+                    && aborted
+                        .iter()
+                        .any(|txn| Some(txn.producer_id) == header.producer_id)
             };
             let has_later_record = || {
                 header.record_count > header.last_offset_delta
@@ -110,11 +130,18 @@ impl Broker {
                         .map_or(true, |all| all.iter().any(|it| it.offset >= offset))
             };
 
-            if !(header.is_control() || probe.read_committed && is_aborted()) && has_later_record() {
-                return Some(SearchResult { offset: offset.max(header.base_offset).0, is_record: true });
+            if !(header.is_control() || probe.read_committed && is_aborted()) && has_later_record()
+            {
+                return Some(SearchResult {
+                    offset: offset.max(header.base_offset).0,
+                    is_record: true,
+                });
             }
             offset = header.next_offset();
         }
-        Some(SearchResult { offset: offset.0, is_record: false })
+        Some(SearchResult {
+            offset: offset.0,
+            is_record: false,
+        })
     }
 }

@@ -112,7 +112,9 @@ impl Position {
 
 impl Reader {
     fn positions(&mut self) -> impl Iterator<Item = &mut Position> {
-        self.topics.values_mut().flat_map(|topic| topic.positions.values_mut())
+        self.topics
+            .values_mut()
+            .flat_map(|topic| topic.positions.values_mut())
     }
 
     /// Notes the partitions that a request no longer fetches.
@@ -131,7 +133,9 @@ impl Reader {
                 Some(topic) => topic.name.clone(),
                 None => TopicName::from(forgotten.topic.as_str()),
             };
-            let Some(topic) = self.topics.get_mut(&name) else { continue };
+            let Some(topic) = self.topics.get_mut(&name) else {
+                continue;
+            };
             for index in &forgotten.partitions {
                 if let Some(position) = topic.positions.get_mut(&PartitionIndex(*index)) {
                     position.left_at.get_or_insert(last_fetch);
@@ -149,7 +153,9 @@ impl Reader {
                 return true;
             }
 
-            topic.positions.retain(|_, position| position.left_at.is_none());
+            topic
+                .positions
+                .retain(|_, position| position.left_at.is_none());
             for position in topic.positions.values_mut() {
                 *position = Position::new(position.offset, date);
             }
@@ -167,7 +173,9 @@ impl Readers {
             if connections.is_open(*conn) {
                 return true;
             }
-            let has_got_records = reader.positions().any(|position| position.last_delivery.is_some());
+            let has_got_records = reader
+                .positions()
+                .any(|position| position.last_delivery.is_some());
             if has_got_records {
                 closed.insert((reader.fetched_at, *conn), ());
             }
@@ -190,7 +198,10 @@ impl Readers {
                         continue;
                     }
 
-                    let log = LogId { topic_id: topic.id, partition: *partition };
+                    let log = LogId {
+                        topic_id: topic.id,
+                        partition: *partition,
+                    };
                     let report = ReaderReport {
                         client_id: reader.client_id.clone(),
                         software: reader.software.clone(),
@@ -202,7 +213,9 @@ impl Readers {
                         first_fetched_at: position.first_fetched_at.0,
                         fetched_at: position.left_at.unwrap_or(reader.fetched_at).0,
                         has_looked_up: position.has_looked_up,
-                        looked_up_at: lookups.and_then(|lookups| lookups.get(&log)).map_or(0, |it| it.at.0),
+                        looked_up_at: lookups
+                            .and_then(|lookups| lookups.get(&log))
+                            .map_or(0, |it| it.at.0),
                         first_delivery: position.first_delivery,
                         last_delivery: position.last_delivery,
                     };
@@ -215,7 +228,13 @@ impl Readers {
 }
 
 impl Broker {
-    pub(super) fn note_fetch(&mut self, date: Instant, conn: Conn, client_id: &str, request: &FetchRequest) {
+    pub(super) fn note_fetch(
+        &mut self,
+        date: Instant,
+        conn: Conn,
+        client_id: &str,
+        request: &FetchRequest,
+    ) {
         let readers = &mut self.activity.readers;
         if !readers.by_connection.contains_key(&conn) {
             readers.forget_closed(&self.connections);
@@ -236,23 +255,38 @@ impl Broker {
 
         let lookups = readers.lookups.get(client_id);
         for asked in &request.topics {
-            let Some((id, name)) = topic_in_request(&self.image, &asked.topic, asked.topic_id) else {
+            let Some((id, name)) = topic_in_request(&self.image, &asked.topic, asked.topic_id)
+            else {
                 continue;
             };
             let is_by_name = !asked.topic.is_empty();
-            let new_topic = || FetchedTopic { id, is_by_name, positions: SortedMap::new() };
+            let new_topic = || FetchedTopic {
+                id,
+                is_by_name,
+                positions: SortedMap::new(),
+            };
             let topic = reader.topics.entry(name).or_insert_with(new_topic);
 
             for wanted in &asked.partitions {
-                let log = LogId { topic_id: id, partition: PartitionIndex(wanted.partition) };
-                let Some(state) = self.image.partition(id, log.partition) else { continue };
+                let log = LogId {
+                    topic_id: id,
+                    partition: PartitionIndex(wanted.partition),
+                };
+                let Some(state) = self.image.partition(id, log.partition) else {
+                    continue;
+                };
                 let offset = wanted.fetch_offset;
-                let position = topic.positions.entry(log.partition).or_insert(Position::new(offset, date));
+                let position = topic
+                    .positions
+                    .entry(log.partition)
+                    .or_insert(Position::new(offset, date));
 
-                if position.first_delivery.is_none() && !(position.has_looked_up && position.offset == offset)
+                if position.first_delivery.is_none()
+                    && !(position.has_looked_up && position.offset == offset)
                 {
                     let lookup = lookups.and_then(|lookups| lookups.get(&log));
-                    position.has_looked_up = lookup.is_some_and(|it| it.leader_epoch == state.leader_epoch);
+                    position.has_looked_up =
+                        lookup.is_some_and(|it| it.leader_epoch == state.leader_epoch);
                 }
                 position.offset = offset;
                 position.left_at = None;
@@ -260,7 +294,12 @@ impl Broker {
         }
     }
 
-    pub(super) fn note_lookup(&mut self, date: Instant, client_id: &str, request: &ListOffsetsRequest) {
+    pub(super) fn note_lookup(
+        &mut self,
+        date: Instant,
+        client_id: &str,
+        request: &ListOffsetsRequest,
+    ) {
         let all = &mut self.activity.readers.lookups;
         if client_id.len() > CLIENT_ID_BYTES_MAX {
             return;
@@ -271,13 +310,25 @@ impl Broker {
 
         let lookups = all.entry(client_id.to_owned()).or_default();
         for topic in &request.topics {
-            let Some((topic_id, _)) = topic_in_request(&self.image, &topic.name, Uuid::nil()) else {
+            let Some((topic_id, _)) = topic_in_request(&self.image, &topic.name, Uuid::nil())
+            else {
                 continue;
             };
             for asked in &topic.partitions {
-                let log = LogId { topic_id, partition: PartitionIndex(asked.partition_index) };
+                let log = LogId {
+                    topic_id,
+                    partition: PartitionIndex(asked.partition_index),
+                };
                 if let Some((leader_epoch, _, _)) = self.replicas.led(log) {
-                    let is_new = lookups.insert(log, Lookup { leader_epoch, at: date }).is_none();
+                    let is_new = lookups
+                        .insert(
+                            log,
+                            Lookup {
+                                leader_epoch,
+                                at: date,
+                            },
+                        )
+                        .is_none();
                     // Deleted topics are forgotten each time that the map has doubled.
                     if is_new && lookups.len().is_power_of_two() {
                         lookups.retain(|log, _| self.image.topic(log.topic_id).is_some());
@@ -289,22 +340,40 @@ impl Broker {
 
     /// Notes the records that a reader gets.
     pub(crate) fn note_delivery(&mut self, now: Instant, token: ReplyToken, reply: &Reply) {
-        let Reply::Response(Response::Fetch(response)) = reply else { return };
-        let Some(conn) = self.conn_of(token) else { return };
-        let Some(reader) = self.activity.readers.by_connection.get_mut(&conn) else { return };
+        let Reply::Response(Response::Fetch(response)) = reply else {
+            return;
+        };
+        let Some(conn) = self.conn_of(token) else {
+            return;
+        };
+        let Some(reader) = self.activity.readers.by_connection.get_mut(&conn) else {
+            return;
+        };
         let date = self.fx.skew().date(now);
 
         for sent in &response.responses {
-            let Some((_, name)) = topic_in_request(&self.image, &sent.topic, sent.topic_id) else { continue };
-            let Some(topic) = reader.topics.get_mut(&name) else { continue };
+            let Some((_, name)) = topic_in_request(&self.image, &sent.topic, sent.topic_id) else {
+                continue;
+            };
+            let Some(topic) = reader.topics.get_mut(&name) else {
+                continue;
+            };
 
             for data in &sent.partitions {
-                let has_records = data.records.as_ref().is_some_and(|records| !records.is_empty());
+                let has_records = data
+                    .records
+                    .as_ref()
+                    .is_some_and(|records| !records.is_empty());
                 if has_records
-                    && let Some(position) = topic.positions.get_mut(&PartitionIndex(data.partition_index))
+                    && let Some(position) = topic
+                        .positions
+                        .get_mut(&PartitionIndex(data.partition_index))
                 {
-                    let delivery =
-                        Delivery { from: position.offset, high_watermark: data.high_watermark, at: date.0 };
+                    let delivery = Delivery {
+                        from: position.offset,
+                        high_watermark: data.high_watermark,
+                        at: date.0,
+                    };
                     position.first_delivery.get_or_insert(delivery);
                     position.last_delivery = Some(delivery);
                 }

@@ -30,7 +30,10 @@ pub(super) struct UnknownTopicReport {
 
 impl UnknownTopics {
     pub(super) fn report(&self, connections: &Connections) -> Vec<UnknownTopicReport> {
-        let open = self.client_ids.iter().filter(|((conn, _), _)| connections.is_open(*conn));
+        let open = self
+            .client_ids
+            .iter()
+            .filter(|((conn, _), _)| connections.is_open(*conn));
         let reports = open.map(|((conn, topic), client_id)| UnknownTopicReport {
             topic: topic.clone(),
             client_id: client_id.clone(),
@@ -41,7 +44,12 @@ impl UnknownTopics {
 }
 
 impl Broker {
-    pub(super) fn note_unknown_topics(&mut self, conn: Conn, client_id: &str, request: &MetadataRequest) {
+    pub(super) fn note_unknown_topics(
+        &mut self,
+        conn: Conn,
+        client_id: &str,
+        request: &MetadataRequest,
+    ) {
         // Producers ask for the creation of a topic, and consumers by default don't.
         if request.allow_auto_topic_creation {
             return;
@@ -52,7 +60,11 @@ impl Broker {
             client_ids.retain(|(conn, _), _| self.connections.is_open(*conn));
         }
 
-        let names = request.topics.iter().flatten().filter_map(|topic| topic.name.as_ref());
+        let names = request
+            .topics
+            .iter()
+            .flatten()
+            .filter_map(|topic| topic.name.as_ref());
         for name in names.filter(|name| check_topic_name(name).is_ok()) {
             let key = (conn, TopicName::from(name.as_str()));
             if self.image.topic_id(&key.1).is_some() {

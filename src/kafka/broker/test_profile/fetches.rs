@@ -34,31 +34,57 @@ pub(super) struct Fetcher {
 }
 
 impl Fetchers {
-    pub(super) fn of(&mut self, conn: Conn, now: Instant, connections: &Connections) -> &mut Fetcher {
+    pub(super) fn of(
+        &mut self,
+        conn: Conn,
+        now: Instant,
+        connections: &Connections,
+    ) -> &mut Fetcher {
         if !self.0.contains_key(&conn) {
             self.0.retain(|known, _| connections.is_open(*known));
         }
-        self.0.entry(conn).or_insert_with(|| Fetcher { idle_since: now, ..Fetcher::default() })
+        self.0.entry(conn).or_insert_with(|| Fetcher {
+            idle_since: now,
+            ..Fetcher::default()
+        })
     }
 
     pub(super) fn has_lost_topics(&self, conn: Conn) -> bool {
-        self.0.get(&conn).is_some_and(|fetcher| !fetcher.lost_topics.is_empty())
+        self.0
+            .get(&conn)
+            .is_some_and(|fetcher| !fetcher.lost_topics.is_empty())
     }
 
     /// Adds the errors of lost topics to a response, and notes whether it has news.
-    pub(super) fn complete_fetch(&mut self, conn: Conn, now: Instant, response: &mut FetchResponse) {
-        let Some(fetcher) = self.0.get_mut(&conn) else { return };
+    pub(super) fn complete_fetch(
+        &mut self,
+        conn: Conn,
+        now: Instant,
+        response: &mut FetchResponse,
+    ) {
+        let Some(fetcher) = self.0.get_mut(&conn) else {
+            return;
+        };
 
         let lost_topics = std::mem::take(&mut fetcher.lost_topics);
         for topic in &mut response.responses {
-            if lost_topics.iter().any(|lost| lost.as_str() == topic.topic.as_str()) {
+            if lost_topics
+                .iter()
+                .any(|lost| lost.as_str() == topic.topic.as_str())
+            {
                 topic.partitions.iter_mut().for_each(refuse_as_deleted);
             }
         }
 
-        let partitions = || response.responses.iter().flat_map(|topic| &topic.partitions);
+        let partitions = || {
+            response
+                .responses
+                .iter()
+                .flat_map(|topic| &topic.partitions)
+        };
         let has_error = partitions().any(|data| data.error_code != 0);
-        let has_records = partitions().any(|data| data.records.as_ref().is_some_and(|it| !it.is_empty()));
+        let has_records =
+            partitions().any(|data| data.records.as_ref().is_some_and(|it| !it.is_empty()));
         if has_error {
             // The client now looks up its topics again.
             fetcher.topics = SortedMap::new();
@@ -68,8 +94,16 @@ impl Fetchers {
         }
     }
 
-    pub(super) fn complete_share_fetch(&mut self, conn: Conn, now: Instant, response: &ShareFetchResponse) {
-        let mut partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
+    pub(super) fn complete_share_fetch(
+        &mut self,
+        conn: Conn,
+        now: Instant,
+        response: &ShareFetchResponse,
+    ) {
+        let mut partitions = response
+            .responses
+            .iter()
+            .flat_map(|topic| &topic.partitions);
         if let Some(fetcher) = self.0.get_mut(&conn)
             && partitions.any(|data| !data.acquired_records.is_empty())
         {
@@ -84,18 +118,28 @@ impl Fetcher {
         if !self.lost_topics.is_empty() {
             return 0;
         }
-        (now.since(self.idle_since) / IDLE_DIVISOR).clamp(WAIT_MIN, WAIT_MAX).as_millis() as i32
+        (now.since(self.idle_since) / IDLE_DIVISOR)
+            .clamp(WAIT_MIN, WAIT_MAX)
+            .as_millis() as i32
     }
 
     /// A client that names its topics learns of a deletion only from a fetch that is waiting at that moment. With short fetches,
     /// `reset` could create the topic again between two of them. The next fetch then gets the error that the long one would have got.
     pub(super) fn find_lost_topics(&mut self, image: &MetadataImage, request: &FetchRequest) {
         let earlier_topics = std::mem::take(&mut self.topics);
-        let named = request.topics.iter().filter(|_| request.session_epoch == NO_SESSION);
+        let named = request
+            .topics
+            .iter()
+            .filter(|_| request.session_epoch == NO_SESSION);
         for topic in named {
             let name = TopicName::from(topic.topic.as_str());
-            let Some(id) = image.topic_id(&name) else { continue };
-            if earlier_topics.get(&name).is_some_and(|earlier| *earlier != id) {
+            let Some(id) = image.topic_id(&name) else {
+                continue;
+            };
+            if earlier_topics
+                .get(&name)
+                .is_some_and(|earlier| *earlier != id)
+            {
                 self.lost_topics.push(name.clone());
             }
             self.topics.insert(name, id);

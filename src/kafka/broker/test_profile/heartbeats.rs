@@ -58,19 +58,26 @@ impl Heartbeats {
         join: &JoinGroupRequest,
         connections: &Connections,
     ) {
-        self.hold_limits.retain(|known, _| *known != conn && connections.is_open(*known));
+        self.hold_limits
+            .retain(|known, _| *known != conn && connections.is_open(*known));
 
         // Java's client closes only after all responses. Static members and Kafka Streams send no LeaveGroup that would end the hold.
-        let is_streams = asked.client.as_ref().is_some_and(|it| it.client_id.contains("-StreamThread-"));
+        let is_streams = asked
+            .client
+            .as_ref()
+            .is_some_and(|it| it.client_id.contains("-StreamThread-"));
         let leaves_at_close = join.group_instance_id.is_none() && !is_streams;
         if leaves_at_close && heartbeats_in_background(connections.software(conn)) {
             let session = Duration::from_millis(join.session_timeout_ms.max(0) as u64);
-            self.hold_limits.insert(conn, HOLD_MAX.min(session / SESSION_DIVISOR));
+            self.hold_limits
+                .insert(conn, HOLD_MAX.min(session / SESSION_DIVISOR));
         }
     }
 
     pub(super) fn note_heartbeat(&mut self, conn: Conn, asked: &Asked, request: &HeartbeatRequest) {
-        let Some(limit) = self.hold_limits.get(&conn) else { return };
+        let Some(limit) = self.hold_limits.get(&conn) else {
+            return;
+        };
         let poll = LongPoll {
             conn,
             asked: asked.clone(),
@@ -90,7 +97,9 @@ impl Heartbeats {
         response: &HeartbeatResponse,
         connections: &Connections,
     ) -> bool {
-        let Some(poll) = self.polls.get_mut(&token) else { return false };
+        let Some(poll) = self.polls.get_mut(&token) else {
+            return false;
+        };
         poll.is_held = response.error_code == 0 && !poll.must_end(now, connections);
         if poll.is_held {
             return true;
@@ -101,11 +110,20 @@ impl Heartbeats {
 
     pub(super) fn next_deadline(&self, connections: &Connections) -> Option<Instant> {
         let held = self.polls.values().filter(|poll| poll.is_held);
-        held.map(|poll| if poll.should_ask_again(connections) { poll.asked.now } else { poll.deadline }).min()
+        held.map(|poll| {
+            if poll.should_ask_again(connections) {
+                poll.asked.now
+            } else {
+                poll.deadline
+            }
+        })
+        .min()
     }
 
     fn note_event(&mut self, event: &ClusterEvent) {
-        let ClusterEvent::GroupState { group, .. } = event else { return };
+        let ClusterEvent::GroupState { group, .. } = event else {
+            return;
+        };
         for poll in self.polls.values_mut() {
             poll.is_outdated |= poll.request.group_id.as_str() == group;
         }
@@ -114,16 +132,23 @@ impl Heartbeats {
 
 /// True for Java's client, and for librdkafka under the names that its bindings give it (KIP-511).
 fn heartbeats_in_background(software: &str) -> bool {
-    software == "apache-kafka-java" || software.starts_with("confluent-kafka") || software.contains("rdkafka")
+    software == "apache-kafka-java"
+        || software.starts_with("confluent-kafka")
+        || software.contains("rdkafka")
 }
 
 impl Broker {
     /// Asks the coordinator again for the members of groups that have changed, and sends the responses that must not wait any
     /// longer. Returns true if it has asked.
     pub(crate) fn release_heartbeats(&mut self, now: Instant) -> bool {
-        let Some(profile) = &mut self.test_profile else { return false };
+        let Some(profile) = &mut self.test_profile else {
+            return false;
+        };
         let heartbeats = &mut profile.heartbeats;
-        self.fx.events.iter().for_each(|event| heartbeats.note_event(event));
+        self.fx
+            .events
+            .iter()
+            .for_each(|event| heartbeats.note_event(event));
 
         let mut repeated = Vec::new();
         for poll in heartbeats.polls.values_mut().filter(|poll| poll.is_held) {
@@ -136,10 +161,17 @@ impl Broker {
             // A repetition renews the session, which a client that is gone must not get.
             if poll.should_ask_again(&self.connections) && self.connections.is_open(poll.conn) {
                 poll.is_outdated = false;
-                repeated.push((Asked { now, ..poll.asked.clone() }, poll.request.clone()));
+                repeated.push((
+                    Asked {
+                        now,
+                        ..poll.asked.clone()
+                    },
+                    poll.request.clone(),
+                ));
             } else {
                 poll.deadline = now;
-                self.fx.reply(poll.asked.token, HeartbeatResponse::default());
+                self.fx
+                    .reply(poll.asked.token, HeartbeatResponse::default());
             }
         }
 

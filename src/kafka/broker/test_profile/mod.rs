@@ -46,8 +46,15 @@ pub fn use_test_profile(broker: &mut Broker) {
 
 impl Broker {
     /// Sees each request of a client that no fault has refused.
-    pub(super) fn adapt_to_test_profile(&mut self, conn: Conn, asked: &Asked, request: &mut Request) {
-        let Some(profile) = &mut self.test_profile else { return };
+    pub(super) fn adapt_to_test_profile(
+        &mut self,
+        conn: Conn,
+        asked: &Asked,
+        request: &mut Request,
+    ) {
+        let Some(profile) = &mut self.test_profile else {
+            return;
+        };
 
         // tabmq's own clients can stop while a fetch is waiting.
         let is_own = self.connections.is_own_client(conn);
@@ -61,7 +68,11 @@ impl Broker {
                 let fetcher = profile.fetchers.of(conn, asked.now, &self.connections);
                 fetch.max_wait_ms = fetch.max_wait_ms.min(fetcher.wait_ms(asked.now));
             }
-            Request::JoinGroup(join) => profile.heartbeats.note_join(conn, asked, join, &self.connections),
+            Request::JoinGroup(join) => {
+                profile
+                    .heartbeats
+                    .note_join(conn, asked, join, &self.connections)
+            }
             // Holding the response would postpone its fault.
             Request::Heartbeat(heartbeat) if !self.faults.has_hit(asked.token) => {
                 profile.heartbeats.note_heartbeat(conn, asked, heartbeat);
@@ -72,7 +83,9 @@ impl Broker {
 
     /// True if the connection's current request is a fetch that will get an error for a topic that was created again.
     pub(super) fn is_fetch_of_lost_topics(&self, conn: Conn) -> bool {
-        self.test_profile.as_ref().is_some_and(|profile| profile.fetchers.has_lost_topics(conn))
+        self.test_profile
+            .as_ref()
+            .is_some_and(|profile| profile.fetchers.has_lost_topics(conn))
     }
 
     /// True for the events of short fetches, which would keep an idle cluster awake.
@@ -87,18 +100,26 @@ impl Broker {
         token: ReplyToken,
         mut reply: Reply,
     ) -> Option<Reply> {
-        let Some(profile) = &mut self.test_profile else { return Some(reply) };
-        let Reply::Response(response) = &mut reply else { return Some(reply) };
+        let Some(profile) = &mut self.test_profile else {
+            return Some(reply);
+        };
+        let Reply::Response(response) = &mut reply else {
+            return Some(reply);
+        };
 
         match (self.origins.get(&token), response) {
             (Some(Origin::Conn(place)), Response::Fetch(fetch)) => {
                 profile.fetchers.complete_fetch(place.conn, now, fetch);
             }
             (Some(Origin::Conn(place)), Response::ShareFetch(fetch)) => {
-                profile.fetchers.complete_share_fetch(place.conn, now, fetch);
+                profile
+                    .fetchers
+                    .complete_share_fetch(place.conn, now, fetch);
             }
             (_, Response::Heartbeat(heartbeat)) => {
-                let is_held = profile.heartbeats.hold(now, token, heartbeat, &self.connections);
+                let is_held = profile
+                    .heartbeats
+                    .hold(now, token, heartbeat, &self.connections);
                 return (!is_held).then_some(reply);
             }
             _ => {}
@@ -108,6 +129,9 @@ impl Broker {
 
     /// When `release_heartbeats` must be called next.
     pub(super) fn test_profile_deadline(&self) -> Option<Instant> {
-        self.test_profile.as_ref()?.heartbeats.next_deadline(&self.connections)
+        self.test_profile
+            .as_ref()?
+            .heartbeats
+            .next_deadline(&self.connections)
     }
 }

@@ -14,10 +14,12 @@ use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
 use tabmq_protocol::messages::join_group_request::JoinGroupRequestProtocol;
 use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
 use tabmq_protocol::messages::{
-    ApiVersionsRequest, DeleteTopicsRequest, FetchRequest, FindCoordinatorRequest, HeartbeatRequest,
-    JoinGroupRequest, JoinGroupResponse, MetadataRequest, SyncGroupRequest,
+    ApiVersionsRequest, DeleteTopicsRequest, FetchRequest, FindCoordinatorRequest,
+    HeartbeatRequest, JoinGroupRequest, JoinGroupResponse, MetadataRequest, SyncGroupRequest,
 };
-use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes, decode_response, encode_request};
+use tabmq_protocol::{
+    ApiKey, ErrorCode, Request, Response, StrBytes, decode_response, encode_request,
+};
 
 use super::use_test_profile;
 use crate::{Broker, Conn, HoldClients, Input, Output};
@@ -54,15 +56,22 @@ impl Rig {
         let id = BrokerId(1);
         let now = Instant(1_800_000_000_000);
         let mut config = BrokerConfig::new(Profile::Kafka, id, vec![id]);
-        let for_one_broker =
-            [("offsets.topic.replication.factor", "1"), ("group.initial.rebalance.delay.ms", "0")];
+        let for_one_broker = [
+            ("offsets.topic.replication.factor", "1"),
+            ("group.initial.rebalance.delay.ms", "0"),
+        ];
         for (name, value) in for_one_broker.iter().chain(configs) {
             config.set(name, value).unwrap();
         }
 
         let mut broker = Broker::new(config, Recovered::default(), 1, now);
         use_test_profile(&mut broker);
-        let mut rig = Self { broker, now, wake_at: None, clients: SortedMap::new() };
+        let mut rig = Self {
+            broker,
+            now,
+            wake_at: None,
+            clients: SortedMap::new(),
+        };
         rig.give(Input::Tick);
         rig.run_for(10_000);
         assert!(rig.broker.is_running());
@@ -73,14 +82,29 @@ impl Rig {
         self.broker.handle(self.now, input);
         loop {
             match self.broker.poll_output() {
-                Output::Send { to: Conn::Client(to), bytes } => {
-                    self.clients.entry(to).or_default().received.push_back(bytes);
+                Output::Send {
+                    to: Conn::Client(to),
+                    bytes,
+                } => {
+                    self.clients
+                        .entry(to)
+                        .or_default()
+                        .received
+                        .push_back(bytes);
                 }
                 Output::Submit { io, .. } => {
-                    self.broker.handle(self.now, Input::Completed { io, result: IoResult::Done });
+                    self.broker.handle(
+                        self.now,
+                        Input::Completed {
+                            io,
+                            result: IoResult::Done,
+                        },
+                    );
                 }
                 Output::Event(_) => {}
-                Output::Wait(Some(at)) if at <= self.now => self.broker.handle(self.now, Input::Tick),
+                Output::Wait(Some(at)) if at <= self.now => {
+                    self.broker.handle(self.now, Input::Tick)
+                }
                 Output::Wait(at) => return self.wake_at = at,
                 other => panic!("unexpected: {other:?}"),
             }
@@ -98,7 +122,10 @@ impl Rig {
 
     fn connect(&mut self, software: &'static str) -> u64 {
         let client = self.clients.len() as u64;
-        self.give(Input::Opened { conn: Conn::Client(client), host: String::new() });
+        self.give(Input::Opened {
+            conn: Conn::Client(client),
+            host: String::new(),
+        });
         let hello = ApiVersionsRequest::default()
             .with_client_software_name(software.into())
             .with_client_software_version("1".into());
@@ -111,14 +138,21 @@ impl Rig {
         let key = request.key();
         self.clients.entry(client).or_default().sent.push_back(key);
         let bytes = encode_request(version_of(key), 1, Some("app"), request).unwrap();
-        self.give(Input::Frame { from: Conn::Client(client), bytes });
+        self.give(Input::Frame {
+            from: Conn::Client(client),
+            bytes,
+        });
     }
 
     fn receive(&mut self, client: u64) -> Option<Response> {
         let client = self.clients.get_mut(&client)?;
         let frame = client.received.pop_front()?;
         let key = client.sent.pop_front()?;
-        Some(decode_response(key, version_of(key), frame.slice(4..)).unwrap().1)
+        Some(
+            decode_response(key, version_of(key), frame.slice(4..))
+                .unwrap()
+                .1,
+        )
     }
 
     /// The response must come before any time has passed.
@@ -171,7 +205,12 @@ impl Rig {
     fn recreate_topic(&mut self) {
         let admin = self.connect("other");
         let names = vec![StrBytes::from(TOPIC).into()];
-        self.ask(admin, DeleteTopicsRequest::default().with_topic_names(names).with_timeout_ms(1000));
+        self.ask(
+            admin,
+            DeleteTopicsRequest::default()
+                .with_topic_names(names)
+                .with_timeout_ms(1000),
+        );
         self.ask(admin, metadata());
     }
 }
@@ -198,8 +237,13 @@ fn find_coordinator() -> FindCoordinatorRequest {
 fn fetch(max_wait_ms: i32) -> FetchRequest {
     let topic = FetchTopic::default()
         .with_topic(StrBytes::from(TOPIC).into())
-        .with_partitions(vec![FetchPartition::default().with_partition_max_bytes(1000)]);
-    FetchRequest::default().with_topics(vec![topic]).with_min_bytes(1).with_max_wait_ms(max_wait_ms)
+        .with_partitions(vec![
+            FetchPartition::default().with_partition_max_bytes(1000),
+        ]);
+    FetchRequest::default()
+        .with_topics(vec![topic])
+        .with_min_bytes(1)
+        .with_max_wait_ms(max_wait_ms)
 }
 
 fn join_as(member: &str) -> JoinGroupRequest {
@@ -221,15 +265,27 @@ fn the_first_requests_for_a_topic_and_a_coordinator_succeed_without_a_timer() {
     let client = rig.connect("other");
     assert_eq!(error_of(&rig.ask(client, metadata())), 0);
     assert_eq!(error_of(&rig.ask(client, find_coordinator())), 0);
-    assert_eq!(rig.join(client, join_as("")).error_code, ErrorCode::MemberIdRequired.code());
+    assert_eq!(
+        rig.join(client, join_as("")).error_code,
+        ErrorCode::MemberIdRequired.code()
+    );
 }
 
 #[test]
 fn a_topic_that_cannot_be_created_gets_kafkas_error_without_a_timer() {
-    let mut rig = Rig::new(&[("default.replication.factor", "2"), ("offsets.topic.replication.factor", "2")]);
+    let mut rig = Rig::new(&[
+        ("default.replication.factor", "2"),
+        ("offsets.topic.replication.factor", "2"),
+    ]);
     let client = rig.connect("other");
-    assert_eq!(error_of(&rig.ask(client, metadata())), ErrorCode::UnknownTopicOrPartition.code());
-    assert_eq!(error_of(&rig.ask(client, find_coordinator())), ErrorCode::CoordinatorNotAvailable.code());
+    assert_eq!(
+        error_of(&rig.ask(client, metadata())),
+        ErrorCode::UnknownTopicOrPartition.code()
+    );
+    assert_eq!(
+        error_of(&rig.ask(client, find_coordinator())),
+        ErrorCode::CoordinatorNotAvailable.code()
+    );
 }
 
 #[test]
@@ -278,7 +334,10 @@ fn a_deletion_between_two_short_fetches_is_reported_once() {
     rig.wait(client);
 
     rig.recreate_topic();
-    assert_eq!(error_of(&rig.ask(client, fetch(5000))), ErrorCode::UnknownTopicOrPartition.code());
+    assert_eq!(
+        error_of(&rig.ask(client, fetch(5000))),
+        ErrorCode::UnknownTopicOrPartition.code()
+    );
     rig.send(client, fetch(5000));
     assert_eq!(rig.wait(client).1, 0);
 }

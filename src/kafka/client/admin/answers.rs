@@ -14,11 +14,11 @@ use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes, messages};
 use super::super::net::Net;
 use super::super::{ClientError, FailureKind, NetError, Resource};
 use super::calls::{
-    AdminCall, AdminReply, BrokerDescription, CommittedPartition, CommittedTopic, ConfigDescription,
-    ConfigSynonym, ConfigValue, Election, GroupDescription, ListedTransaction, MemberDescription,
-    PartitionDescription, PartitionOffset, PartitionProducer, PartitionProducers, QuorumDescription,
-    QuorumReplica, Reassignment, TopicDescription, TopicElections, TopicReassignments,
-    TransactionDescription,
+    AdminCall, AdminReply, BrokerDescription, CommittedPartition, CommittedTopic,
+    ConfigDescription, ConfigSynonym, ConfigValue, Election, GroupDescription, ListedTransaction,
+    MemberDescription, PartitionDescription, PartitionOffset, PartitionProducer,
+    PartitionProducers, QuorumDescription, QuorumReplica, Reassignment, TopicDescription,
+    TopicElections, TopicReassignments, TransactionDescription,
 };
 
 /// One error of a response, with its message.
@@ -33,10 +33,17 @@ fn check(code: i16, message: Option<&StrBytes>, topic: Option<&str>) -> Result<(
 }
 
 /// As `check`, for the configs of a resource of this type.
-fn check_configs(code: i16, message: Option<&StrBytes>, kind: i8, name: &str) -> Result<(), ClientError> {
+fn check_configs(
+    code: i16,
+    message: Option<&StrBytes>,
+    kind: i8,
+    name: &str,
+) -> Result<(), ClientError> {
     check(code, message, None).map_err(|error| match (kind, error.code()) {
         (2, _) => error.about(Resource::Topic(name.to_owned())),
-        (32, Some(ErrorCode::GroupAuthorizationFailed)) => error.about(Resource::Group(name.to_owned())),
+        (32, Some(ErrorCode::GroupAuthorizationFailed)) => {
+            error.about(Resource::Group(name.to_owned()))
+        }
         _ => error,
     })
 }
@@ -65,10 +72,18 @@ pub(super) fn conclude(
         match response {
             Response::CreateTopics(body) => {
                 let mut errors = body.topics.iter().filter_map(|topic| {
-                    check(topic.error_code, topic.error_message.as_ref(), Some(topic.name.as_str())).err()
+                    check(
+                        topic.error_code,
+                        topic.error_message.as_ref(),
+                        Some(topic.name.as_str()),
+                    )
+                    .err()
                 });
                 if let Some(first) = errors.next() {
-                    return Err(ClientError { others: errors.collect(), ..first });
+                    return Err(ClientError {
+                        others: errors.collect(),
+                        ..first
+                    });
                 }
             }
             Response::DeleteTopics(body) => {
@@ -79,7 +94,11 @@ pub(super) fn conclude(
             }
             Response::CreatePartitions(body) => {
                 for topic in &body.results {
-                    check(topic.error_code, topic.error_message.as_ref(), Some(topic.name.as_str()))?;
+                    check(
+                        topic.error_code,
+                        topic.error_message.as_ref(),
+                        Some(topic.name.as_str()),
+                    )?;
                 }
             }
             Response::IncrementalAlterConfigs(body) => {
@@ -114,13 +133,17 @@ pub(super) fn conclude(
             }
             Response::ListPartitionReassignments(body) => {
                 check(body.error_code, body.error_message.as_ref(), None)?;
-                return Ok(AdminReply::Reassignments(body.topics.iter().map(reassigned).collect()));
+                return Ok(AdminReply::Reassignments(
+                    body.topics.iter().map(reassigned).collect(),
+                ));
             }
             Response::ElectLeaders(body) => {
                 check(body.error_code, None, None)?;
                 // With ZooKeeper, a broker that is not the controller says so for each partition.
-                let mut results =
-                    body.replica_election_results.iter().flat_map(|topic| &topic.partition_result);
+                let mut results = body
+                    .replica_election_results
+                    .iter()
+                    .flat_map(|topic| &topic.partition_result);
                 if results.any(|result| result.error_code == ErrorCode::NotController.code()) {
                     return Err(ClientError::protocol(ErrorCode::NotController, None));
                 }
@@ -128,7 +151,9 @@ pub(super) fn conclude(
                     body.replica_election_results.iter().map(elected).collect(),
                 ));
             }
-            Response::UnregisterBroker(body) => check(body.error_code, body.error_message.as_ref(), None)?,
+            Response::UnregisterBroker(body) => {
+                check(body.error_code, body.error_message.as_ref(), None)?
+            }
             Response::Metadata(body) if matches!(call, AdminCall::DescribeCluster) => {
                 let brokers = body.brokers.iter().map(|broker| BrokerDescription {
                     node_id: broker.node_id.0,
@@ -138,7 +163,11 @@ pub(super) fn conclude(
                 return Ok(AdminReply::Cluster {
                     brokers: brokers.collect(),
                     controller: known(body.controller_id.0),
-                    cluster_id: body.cluster_id.as_ref().map(ToString::to_string).unwrap_or_default(),
+                    cluster_id: body
+                        .cluster_id
+                        .as_ref()
+                        .map(ToString::to_string)
+                        .unwrap_or_default(),
                 });
             }
             Response::Metadata(body) => return topics_of(body).map(AdminReply::Topics),
@@ -171,7 +200,9 @@ pub(super) fn conclude(
                 return committed_of(body).map(AdminReply::Committed);
             }
             Response::DescribeShareGroupOffsets(body) => {
-                let Some(group) = body.groups.first() else { continue };
+                let Some(group) = body.groups.first() else {
+                    continue;
+                };
                 check(group.error_code, group.error_message.as_ref(), None)?;
                 let mut topics = Vec::new();
                 for topic in &group.topics {
@@ -186,7 +217,10 @@ pub(super) fn conclude(
                             lag: Some(partition.lag.to_string()),
                         });
                     }
-                    topics.push(CommittedTopic { topic: topic.topic_name.to_string(), partitions });
+                    topics.push(CommittedTopic {
+                        topic: topic.topic_name.to_string(),
+                        partitions,
+                    });
                 }
                 return Ok(AdminReply::Committed(topics));
             }
@@ -222,7 +256,8 @@ pub(super) fn conclude(
                     }
                 }
             }
-            Response::ShareGroupHeartbeat(body) if body.error_code == ErrorCode::UnknownMemberId.code() => {}
+            Response::ShareGroupHeartbeat(body)
+                if body.error_code == ErrorCode::UnknownMemberId.code() => {}
             Response::ShareGroupHeartbeat(body) => {
                 check(body.error_code, body.error_message.as_ref(), None)?;
             }
@@ -238,7 +273,10 @@ pub(super) fn conclude(
                 });
                 return Ok(AdminReply::Cluster {
                     brokers: brokers.collect(),
-                    controller: net.controller().map(|id| id.0).or(known(body.controller_id.0)),
+                    controller: net
+                        .controller()
+                        .map(|id| id.0)
+                        .or(known(body.controller_id.0)),
                     cluster_id: body.cluster_id.to_string(),
                 });
             }
@@ -246,8 +284,12 @@ pub(super) fn conclude(
                 check(body.error_code, body.error_message.as_ref(), None)?;
                 return quorum_of(body).map(AdminReply::Quorum);
             }
-            Response::AddRaftVoter(body) => check(body.error_code, body.error_message.as_ref(), None)?,
-            Response::RemoveRaftVoter(body) => check(body.error_code, body.error_message.as_ref(), None)?,
+            Response::AddRaftVoter(body) => {
+                check(body.error_code, body.error_message.as_ref(), None)?
+            }
+            Response::RemoveRaftVoter(body) => {
+                check(body.error_code, body.error_message.as_ref(), None)?
+            }
             Response::DescribeConfigs(body) => {
                 let mut all = Vec::new();
                 for result in &body.results {
@@ -261,7 +303,10 @@ pub(super) fn conclude(
                         is_sensitive: config.is_sensitive,
                         config_source: config.config_source,
                         config_type: config.config_type,
-                        config_documentation: config.documentation.as_ref().map(|text| text.to_string()),
+                        config_documentation: config
+                            .documentation
+                            .as_ref()
+                            .map(|text| text.to_string()),
                         config_synonyms: config.synonyms.iter().map(synonym).collect(),
                     });
                     all.push(ConfigDescription {
@@ -274,14 +319,19 @@ pub(super) fn conclude(
                     AdminCall::DescribeConfigs(_) => return Ok(AdminReply::Configs(all)),
                     // The fallback to AlterConfigs would have lost a config.
                     _ if queue.is_empty() => {
-                        return Err(net.failure(&NetError::Unsupported(ApiKey::IncrementalAlterConfigs)));
+                        return Err(
+                            net.failure(&NetError::Unsupported(ApiKey::IncrementalAlterConfigs))
+                        );
                     }
                     _ => {}
                 }
             }
             Response::ListConfigResources(body) => {
                 check(body.error_code, None, None)?;
-                let names = body.config_resources.iter().map(|resource| resource.resource_name.to_string());
+                let names = body
+                    .config_resources
+                    .iter()
+                    .map(|resource| resource.resource_name.to_string());
                 return Ok(AdminReply::Names(names.collect()));
             }
             Response::ListGroups(body) => {
@@ -306,18 +356,18 @@ pub(super) fn conclude(
                 }
             }
             Response::ConsumerGroupDescribe(body) => {
-                body.groups
-                    .iter()
-                    .try_for_each(|one| check_newer_group(one.error_code, one.error_message.as_ref()))?;
+                body.groups.iter().try_for_each(|one| {
+                    check_newer_group(one.error_code, one.error_message.as_ref())
+                })?;
                 for group in body.groups.iter().filter(|group| group.error_code == 0) {
                     groups.retain(|known| known.group_id != group.group_id.as_str());
                     groups.push(described_consumers(group));
                 }
             }
             Response::ShareGroupDescribe(body) => {
-                body.groups
-                    .iter()
-                    .try_for_each(|one| check_newer_group(one.error_code, one.error_message.as_ref()))?;
+                body.groups.iter().try_for_each(|one| {
+                    check_newer_group(one.error_code, one.error_message.as_ref())
+                })?;
                 for group in body.groups.iter().filter(|group| group.error_code == 0) {
                     groups.retain(|known| known.group_id != group.group_id.as_str());
                     groups.push(described_sharers(group));
@@ -332,9 +382,14 @@ pub(super) fn conclude(
                 }));
             }
             Response::DescribeTransactions(body) => {
-                let Some(txn) = body.transaction_states.first() else { continue };
+                let Some(txn) = body.transaction_states.first() else {
+                    continue;
+                };
                 check(txn.error_code, None, None)?;
-                let topics = txn.topics.iter().map(|one| (one.topic.to_string(), one.partitions.clone()));
+                let topics = txn
+                    .topics
+                    .iter()
+                    .map(|one| (one.topic.to_string(), one.partitions.clone()));
                 return Ok(AdminReply::Transaction(TransactionDescription {
                     coordinator_id: coordinator.map_or(-1, |id| id.0),
                     transactional_id: txn.transactional_id.to_string(),
@@ -378,7 +433,9 @@ pub(super) fn conclude(
         }
     }
     sort_short(&mut offsets, |a, b| a.partition < b.partition);
-    sort_short(&mut producers, |a: &PartitionProducers, b| a.partition < b.partition);
+    sort_short(&mut producers, |a: &PartitionProducers, b| {
+        a.partition < b.partition
+    });
     Ok(match call {
         AdminCall::ListOffsets { .. } => AdminReply::Offsets(offsets),
         AdminCall::ListGroups | AdminCall::DescribeGroups(_) => AdminReply::Groups(groups),
@@ -393,17 +450,25 @@ fn known<T: Default + PartialOrd>(number: T) -> Option<T> {
     (number >= T::default()).then_some(number)
 }
 
-fn producers_of(partition: &messages::describe_producers_response::PartitionResponse) -> PartitionProducers {
-    let producers = partition.active_producers.iter().map(|producer| PartitionProducer {
-        producer_id: producer.producer_id.0,
-        producer_epoch: producer.producer_epoch,
-        last_sequence: producer.last_sequence,
-        last_timestamp: producer.last_timestamp,
-        coordinator_epoch: known(producer.coordinator_epoch),
-        current_transaction_start_offset: known(producer.current_txn_start_offset)
-            .map(|offset| offset.to_string()),
-    });
-    PartitionProducers { partition: partition.partition_index, active_producers: producers.collect() }
+fn producers_of(
+    partition: &messages::describe_producers_response::PartitionResponse,
+) -> PartitionProducers {
+    let producers = partition
+        .active_producers
+        .iter()
+        .map(|producer| PartitionProducer {
+            producer_id: producer.producer_id.0,
+            producer_epoch: producer.producer_epoch,
+            last_sequence: producer.last_sequence,
+            last_timestamp: producer.last_timestamp,
+            coordinator_epoch: known(producer.coordinator_epoch),
+            current_transaction_start_offset: known(producer.current_txn_start_offset)
+                .map(|offset| offset.to_string()),
+        });
+    PartitionProducers {
+        partition: partition.partition_index,
+        active_producers: producers.collect(),
+    }
 }
 
 fn reassigned(
@@ -416,7 +481,10 @@ fn reassigned(
         adding_replicas: ids(&partition.adding_replicas),
         removing_replicas: ids(&partition.removing_replicas),
     });
-    TopicReassignments { topic: topic.name.to_string(), partitions: partitions.collect() }
+    TopicReassignments {
+        topic: topic.name.to_string(),
+        partitions: partitions.collect(),
+    }
 }
 
 fn elected(topic: &messages::elect_leaders_response::ReplicaElectionResult) -> TopicElections {
@@ -425,11 +493,17 @@ fn elected(topic: &messages::elect_leaders_response::ReplicaElectionResult) -> T
         error_code: result.error_code,
         error: ErrorCode::try_from_code(result.error_code).map(wire_name),
     });
-    TopicElections { topic: topic.topic.to_string(), partitions: partitions.collect() }
+    TopicElections {
+        topic: topic.topic.to_string(),
+        partitions: partitions.collect(),
+    }
 }
 
 fn quorum_of(body: &messages::DescribeQuorumResponse) -> Result<QuorumDescription, ClientError> {
-    let partition = body.topics.first().and_then(|topic| topic.partitions.first());
+    let partition = body
+        .topics
+        .first()
+        .and_then(|topic| topic.partitions.first());
     let Some(partition) = partition else {
         return Err(ClientError::of(
             FailureKind::Connection,
@@ -460,8 +534,16 @@ fn quorum_of(body: &messages::DescribeQuorumResponse) -> Result<QuorumDescriptio
 fn sizes_of(body: &messages::DescribeLogDirsResponse) -> Vec<(String, i32, i64)> {
     let mut sizes = Vec::new();
     for topic in body.results.iter().flat_map(|folder| &folder.topics) {
-        for replica in topic.partitions.iter().filter(|replica| !replica.is_future_key) {
-            sizes.push((topic.name.to_string(), replica.partition_index, replica.partition_size));
+        for replica in topic
+            .partitions
+            .iter()
+            .filter(|replica| !replica.is_future_key)
+        {
+            sizes.push((
+                topic.name.to_string(),
+                replica.partition_index,
+                replica.partition_size,
+            ));
         }
     }
     sizes
@@ -471,7 +553,11 @@ fn topics_of(body: &messages::MetadataResponse) -> Result<Vec<TopicDescription>,
     let ids = |ids: &[messages::BrokerId]| ids.iter().map(|id| id.0).collect();
     let mut topics = Vec::new();
     for topic in &body.topics {
-        let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
+        let name = topic
+            .name
+            .as_ref()
+            .map(|name| name.to_string())
+            .unwrap_or_default();
         check(topic.error_code, None, Some(&name))?;
         let mut partitions: Vec<PartitionDescription> = topic
             .partitions
@@ -506,11 +592,17 @@ fn committed_of(body: &messages::OffsetFetchResponse) -> Result<Vec<CommittedTop
             partitions.push(CommittedPartition {
                 partition: partition.partition_index,
                 offset: partition.committed_offset.to_string(),
-                metadata: partition.metadata.as_ref().map(|metadata| metadata.to_string()),
+                metadata: partition
+                    .metadata
+                    .as_ref()
+                    .map(|metadata| metadata.to_string()),
                 lag: None,
             });
         }
-        topics.push(CommittedTopic { topic: topic.name.to_string(), partitions });
+        topics.push(CommittedTopic {
+            topic: topic.name.to_string(),
+            partitions,
+        });
     }
     Ok(topics)
 }
@@ -552,7 +644,10 @@ fn described(group: &messages::describe_groups_response::DescribedGroup) -> Grou
 type Assignment = SortedMap<TopicName, Vec<i32>>;
 
 fn plain(assignment: Assignment) -> Vec<(String, Vec<i32>)> {
-    assignment.into_iter().map(|(topic, partitions)| (topic.to_string(), partitions)).collect()
+    assignment
+        .into_iter()
+        .map(|(topic, partitions)| (topic.to_string(), partitions))
+        .collect()
 }
 
 /// Completes the description of a member that uses no classic protocol: with its metadata and assignment as a classic member
@@ -562,7 +657,10 @@ fn as_classic(
     subscribed: &[messages::TopicName],
     assignment: Assignment,
 ) -> MemberDescription {
-    let topics: Vec<TopicName> = subscribed.iter().map(|topic| TopicName::from(topic.as_str())).collect();
+    let topics: Vec<TopicName> = subscribed
+        .iter()
+        .map(|topic| TopicName::from(topic.as_str()))
+        .collect();
     MemberDescription {
         member_metadata: encode_subscription(&topics).to_vec(),
         member_assignment: encode_assignment(&assignment).to_vec(),
@@ -576,10 +674,13 @@ fn as_classic(
 fn described_consumers(
     group: &messages::consumer_group_describe_response::DescribedGroup,
 ) -> GroupDescription {
-    let by_topic = |assignment: &messages::consumer_group_describe_response::Assignment| -> Assignment {
-        let topics = assignment.topic_partitions.iter();
-        topics.map(|topic| (topic.topic_name.as_str().into(), topic.partitions.clone())).collect()
-    };
+    let by_topic =
+        |assignment: &messages::consumer_group_describe_response::Assignment| -> Assignment {
+            let topics = assignment.topic_partitions.iter();
+            topics
+                .map(|topic| (topic.topic_name.as_str().into(), topic.partitions.clone()))
+                .collect()
+        };
     let members = group.members.iter().map(|member| {
         let described = MemberDescription {
             member_id: member.member_id.to_string(),
@@ -590,7 +691,11 @@ fn described_consumers(
             target_assignment: Some(plain(by_topic(&member.target_assignment))),
             ..MemberDescription::default()
         };
-        as_classic(described, &member.subscribed_topic_names, by_topic(&member.assignment))
+        as_classic(
+            described,
+            &member.subscribed_topic_names,
+            by_topic(&member.assignment),
+        )
     });
     GroupDescription {
         group_id: group.group_id.to_string(),
@@ -605,7 +710,9 @@ fn described_consumers(
 }
 
 /// A group of KIP-932.
-fn described_sharers(group: &messages::share_group_describe_response::DescribedGroup) -> GroupDescription {
+fn described_sharers(
+    group: &messages::share_group_describe_response::DescribedGroup,
+) -> GroupDescription {
     let members = group.members.iter().map(|member| {
         let topics = member.assignment.topic_partitions.iter();
         let described = MemberDescription {
@@ -615,8 +722,9 @@ fn described_sharers(group: &messages::share_group_describe_response::DescribedG
             member_epoch: Some(member.member_epoch),
             ..MemberDescription::default()
         };
-        let assignment =
-            topics.map(|topic| (topic.topic_name.as_str().into(), topic.partitions.clone())).collect();
+        let assignment = topics
+            .map(|topic| (topic.topic_name.as_str().into(), topic.partitions.clone()))
+            .collect();
         as_classic(described, &member.subscribed_topic_names, assignment)
     });
     GroupDescription {

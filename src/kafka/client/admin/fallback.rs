@@ -18,8 +18,8 @@ const OWN_CONFIG: i8 = 1;
 
 /// The call to begin with instead, if `call` has failed with an error that this avoids.
 pub(super) fn instead(call: &AdminCall, error: &ClientError) -> Option<AdminCall> {
-    let is_missing =
-        error.kind == FailureKind::Unsupported || error.code() == Some(ErrorCode::UnsupportedVersion);
+    let is_missing = error.kind == FailureKind::Unsupported
+        || error.code() == Some(ErrorCode::UnsupportedVersion);
     match call {
         // Metadata needs no permission.
         AdminCall::DescribeCluster
@@ -31,7 +31,9 @@ pub(super) fn instead(call: &AdminCall, error: &ClientError) -> Option<AdminCall
         AdminCall::AlterConfigs { resources, .. }
             if is_missing && resources.iter().all(|one| one.0 == TOPIC) =>
         {
-            let topics = resources.iter().map(|(kind, name, _)| (*kind, name.clone()));
+            let topics = resources
+                .iter()
+                .map(|(kind, name, _)| (*kind, name.clone()));
             Some(AdminCall::DescribeConfigs(topics.collect()))
         }
         _ => None,
@@ -40,14 +42,26 @@ pub(super) fn instead(call: &AdminCall, error: &ClientError) -> Option<AdminCall
 
 /// The request that replaces the topics' configs, once they are known.
 pub(super) fn follow_up(call: &AdminCall, gathered: &[Response]) -> Option<Request> {
-    let (AdminCall::AlterConfigs { resources, validate_only }, [Response::DescribeConfigs(known)]) =
-        (call, gathered)
+    let (
+        AdminCall::AlterConfigs {
+            resources,
+            validate_only,
+        },
+        [Response::DescribeConfigs(known)],
+    ) = (call, gathered)
     else {
         return None;
     };
-    let resources = resources.iter().map(|(_, topic, changes)| changed(known, topic, changes));
+    let resources = resources
+        .iter()
+        .map(|(_, topic, changes)| changed(known, topic, changes));
     let resources = resources.collect::<Option<_>>()?;
-    Some(AlterConfigsRequest::default().with_resources(resources).with_validate_only(*validate_only).into())
+    Some(
+        AlterConfigsRequest::default()
+            .with_resources(resources)
+            .with_validate_only(*validate_only)
+            .into(),
+    )
 }
 
 /// A topic with its own configs after the changes. `None` if the broker has not told all of them.
@@ -56,21 +70,38 @@ fn changed(
     topic: &str,
     changes: &[ConfigChange],
 ) -> Option<AlterConfigsResource> {
-    let known =
-        known.results.iter().find(|one| one.resource_name.as_str() == topic && one.error_code == 0)?;
-    let config = |name, value| AlterableConfig::default().with_name(name).with_value(Some(value));
+    let known = known
+        .results
+        .iter()
+        .find(|one| one.resource_name.as_str() == topic && one.error_code == 0)?;
+    let config = |name, value| {
+        AlterableConfig::default()
+            .with_name(name)
+            .with_value(Some(value))
+    };
     let mut configs = Vec::new();
-    for own in known.configs.iter().filter(|one| one.config_source == OWN_CONFIG) {
+    for own in known
+        .configs
+        .iter()
+        .filter(|one| one.config_source == OWN_CONFIG)
+    {
         if changes.iter().all(|(name, _)| name != own.name.as_str()) {
             configs.push(config(own.name.clone(), own.value.clone()?));
         }
     }
     for (name, value) in changes {
         let set = |value: &String| {
-            config(StrBytes::from_string(name.clone()), StrBytes::from_string(value.clone()))
+            config(
+                StrBytes::from_string(name.clone()),
+                StrBytes::from_string(value.clone()),
+            )
         };
         configs.extend(value.as_ref().map(set));
     }
     let resource = AlterConfigsResource::default().with_resource_type(TOPIC);
-    Some(resource.with_resource_name(known.resource_name.clone()).with_configs(configs))
+    Some(
+        resource
+            .with_resource_name(known.resource_name.clone())
+            .with_configs(configs),
+    )
 }

@@ -17,8 +17,8 @@ use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag};
 use super::{
-    CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError, Outbox,
-    Resource, not_before,
+    CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError,
+    Outbox, Resource, not_before,
 };
 use answers::conclude;
 pub use calls::*;
@@ -136,16 +136,26 @@ impl Client for Admin {
         // The calls that wait for metadata go on. They must use it before the next call discards its topic's.
         let version = self.net.metadata_version();
         if std::mem::replace(&mut self.seen_metadata, version) != version {
-            for task in self.tasks.values_mut().filter(|task| task.last_error.is_none()) {
+            for task in self
+                .tasks
+                .values_mut()
+                .filter(|task| task.last_error.is_none())
+            {
                 task.try_at = task.try_at.map(|_| now);
             }
         }
 
         let is_due = |task: &Task| task.deadline <= now || task.try_at.is_some_and(|at| at <= now);
-        let due: Vec<CallId> =
-            self.tasks.iter().filter(|(_, task)| is_due(task)).map(|(id, _)| *id).collect();
+        let due: Vec<CallId> = self
+            .tasks
+            .iter()
+            .filter(|(_, task)| is_due(task))
+            .map(|(id, _)| *id)
+            .collect();
         for id in due {
-            let Some(mut task) = self.tasks.remove(&id) else { continue };
+            let Some(mut task) = self.tasks.remove(&id) else {
+                continue;
+            };
             if task.deadline > now && task.try_at.is_some_and(|at| at <= now) {
                 self.attempt(now, &mut task);
             }
@@ -175,7 +185,11 @@ impl Client for Admin {
 impl Admin {
     /// An admin client whose calls take at most `timeout`.
     pub fn new(options: ClientOptions, timeout: Duration) -> Self {
-        let mut net = Net::new(options.client_id.clone(), options.bootstrap.clone(), options.request_timeout);
+        let mut net = Net::new(
+            options.client_id.clone(),
+            options.bootstrap.clone(),
+            options.request_timeout,
+        );
         net.forbid_creation();
         Self {
             now: Instant::default(),
@@ -222,7 +236,10 @@ impl Admin {
         if self.closed {
             return self.out.reply(
                 id,
-                Err(ClientError::of(FailureKind::Closed, coded!("clientClosed", "The admin is closed."))),
+                Err(ClientError::of(
+                    FailureKind::Closed,
+                    coded!("clientClosed", "The admin is closed."),
+                )),
             );
         }
 
@@ -250,9 +267,14 @@ impl Admin {
     }
 
     fn next_deadline(&self) -> Option<Instant> {
-        self.tasks.values().fold(self.net.next_deadline(), |next, task| {
-            earliest(next, Some(task.try_at.unwrap_or(task.deadline).min(task.deadline)))
-        })
+        self.tasks
+            .values()
+            .fold(self.net.next_deadline(), |next, task| {
+                earliest(
+                    next,
+                    Some(task.try_at.unwrap_or(task.deadline).min(task.deadline)),
+                )
+            })
     }
 
     /// Sends the task's requests, after asking for metadata that they need.
@@ -269,21 +291,32 @@ impl Admin {
             }
             Target::Broker(id) => sends.push((id, task.request(None))),
             Target::Every => {
-                sends.extend(self.net.brokers().keys().map(|id| (*id, task.request(None))));
+                sends.extend(
+                    self.net
+                        .brokers()
+                        .keys()
+                        .map(|id| (*id, task.request(None))),
+                );
             }
             Target::Coordinator(kind, key) => match task.coordinator {
                 Some(id) => sends.push((id, task.request(None))),
                 None => {
                     let key = StrBytes::from_string(key);
-                    let body = FindCoordinatorRequest::default().with_key(key).with_key_type(kind as i8);
-                    let tag = self.net.send_to_any(now, body.into(), FIND_VERSION_MAX, timeout);
+                    let body = FindCoordinatorRequest::default()
+                        .with_key(key)
+                        .with_key_type(kind as i8);
+                    let tag = self
+                        .net
+                        .send_to_any(now, body.into(), FIND_VERSION_MAX, timeout);
                     task.waiting.insert(tag, Step::Find);
                 }
             },
             Target::Leaders(topic, wanted) => {
                 let name = TopicName::from(topic.as_str());
                 self.net.want_topic(now, &name);
-                let Some(meta) = self.net.topic(&name) else { return };
+                let Some(meta) = self.net.topic(&name) else {
+                    return;
+                };
                 if let Some(error) = meta.error {
                     let error_now = ClientError::protocol(error, None);
                     if given_at_once(task, now, &error_now) || !error_now.retriable() {
@@ -310,11 +343,17 @@ impl Admin {
                     };
                     leaders.entry(leader).or_default().push(*partition);
                 }
-                sends.extend(leaders.iter().map(|(id, partitions)| (*id, task.request(Some(partitions)))));
+                sends.extend(
+                    leaders
+                        .iter()
+                        .map(|(id, partitions)| (*id, task.request(Some(partitions)))),
+                );
             }
         }
         for (id, (body, version_max)) in sends {
-            let tag = self.net.send(now, id, Lane::Meta, body, version_max, timeout);
+            let tag = self
+                .net
+                .send(now, id, Lane::Meta, body, version_max, timeout);
             task.waiting.insert(tag, Step::Ask);
         }
         if !task.waiting.is_empty() {
@@ -323,15 +362,22 @@ impl Admin {
     }
 
     fn on_result(&mut self, now: Instant, tag: Tag, result: Result<Response, NetError>) {
-        let found = self.tasks.iter().find(|(_, task)| task.waiting.contains_key(&tag)).map(|(id, _)| *id);
-        let Some((id, mut task)) = found.and_then(|id| Some((id, self.tasks.remove(&id)?))) else { return };
+        let found = self
+            .tasks
+            .iter()
+            .find(|(_, task)| task.waiting.contains_key(&tag))
+            .map(|(id, _)| *id);
+        let Some((id, mut task)) = found.and_then(|id| Some((id, self.tasks.remove(&id)?))) else {
+            return;
+        };
         let step = task.waiting.remove(&tag);
         match (step, result) {
             (Some(Step::Find), Ok(Response::FindCoordinator(body))) => {
                 match ErrorCode::try_from_code(body.error_code) {
                     None => {
                         let coordinator = BrokerId(body.node_id.0);
-                        self.net.learn_broker(coordinator, body.host.to_string(), body.port as u16);
+                        self.net
+                            .learn_broker(coordinator, body.host.to_string(), body.port as u16);
                         task.coordinator = Some(coordinator);
                         task.try_at = Some(now);
                     }
@@ -349,13 +395,14 @@ impl Admin {
             }
             (_, Ok(response)) => {
                 task.gathered.push(response);
-                let next =
-                    follow_up(&task.gathered).or_else(|| fallback::follow_up(&task.call, &task.gathered));
+                let next = follow_up(&task.gathered)
+                    .or_else(|| fallback::follow_up(&task.call, &task.gathered));
                 if let Some(body) = next {
                     let timeout = task.deadline.since(now).min(self.request_timeout);
                     let tag = match task.coordinator {
                         Some(coordinator) => {
-                            self.net.send(now, coordinator, Lane::Meta, body, i16::MAX, timeout)
+                            self.net
+                                .send(now, coordinator, Lane::Meta, body, i16::MAX, timeout)
                         }
                         None => self.net.send_to_any(now, body, i16::MAX, timeout),
                     };
@@ -367,7 +414,8 @@ impl Admin {
             }
             // An older broker does not know the groups of newer protocols, so it has none.
             (_, Err(NetError::Unsupported(_)))
-                if matches!(task.call, AdminCall::DescribeGroups(_)) && !task.gathered.is_empty() =>
+                if matches!(task.call, AdminCall::DescribeGroups(_))
+                    && !task.gathered.is_empty() =>
             {
                 return self.conclude(now, id, task);
             }
@@ -420,18 +468,22 @@ impl Admin {
                 }
             }
             // The user knows the call by its own API.
-            Form::Fallback(instead) if error.kind == FailureKind::Unsupported => error = instead.1.clone(),
+            Form::Fallback(instead) if error.kind == FailureKind::Unsupported => {
+                error = instead.1.clone()
+            }
             _ => {}
         }
         task.redirect = self.redirect(&task, &error);
-        if (!error.retriable() && task.redirect.is_none()) || given_at_once(&mut task, now, &error) {
+        if (!error.retriable() && task.redirect.is_none()) || given_at_once(&mut task, now, &error)
+        {
             if let Some(coded) = config_refusal(&task.call, &error.message) {
                 error.own_code = Some(Box::new(coded));
             }
             error = match (error.code(), target(&task.call)) {
-                (Some(ErrorCode::GroupAuthorizationFailed), Target::Coordinator(KeyType::Group, group)) => {
-                    error.about(Resource::Group(group))
-                }
+                (
+                    Some(ErrorCode::GroupAuthorizationFailed),
+                    Target::Coordinator(KeyType::Group, group),
+                ) => error.about(Resource::Group(group)),
                 (_, Target::Coordinator(KeyType::Transaction, id)) => {
                     error.about(Resource::TransactionalId(id))
                 }
@@ -442,7 +494,8 @@ impl Admin {
         }
         task.unknown |= error.kind == FailureKind::Protocol(ErrorCode::RequestTimedOut);
         // Brokers forward the call, so the controller has resigned while it had it. The next one may commit its records.
-        task.unknown |= error.kind == FailureKind::Protocol(ErrorCode::NotController) && self.net.is_kraft();
+        task.unknown |=
+            error.kind == FailureKind::Protocol(ErrorCode::NotController) && self.net.is_kraft();
         task.last_error = Some(error);
         task.coordinator = None;
         task.waiting.clear();
@@ -455,9 +508,12 @@ impl Admin {
     fn redirect(&self, task: &Task, error: &ClientError) -> Option<BrokerId> {
         let broker = match (&task.call, error.kind) {
             (_, FailureKind::Protocol(ErrorCode::NotController)) => self.net.controller()?,
-            (AdminCall::AlterConfigs { resources, .. }, FailureKind::Protocol(ErrorCode::InvalidRequest)) => {
-                resources.iter().find_map(|(kind, name, _)| broker_named(*kind, name))?
-            }
+            (
+                AdminCall::AlterConfigs { resources, .. },
+                FailureKind::Protocol(ErrorCode::InvalidRequest),
+            ) => resources
+                .iter()
+                .find_map(|(kind, name, _)| broker_named(*kind, name))?,
             _ => return None,
         };
         (task.redirect.is_none() && self.net.brokers().contains_key(&broker)).then_some(broker)
@@ -488,7 +544,9 @@ fn given_at_once(task: &mut Task, now: Instant, error: &ClientError) -> bool {
             | AdminCall::CreatePartitions { .. }
             | AdminCall::AlterPartitionReassignments(_)
     );
-    unknown && (by_controller || now.since(*task.unknown_since.get_or_insert(now)) >= UNKNOWN_TOPIC_GRACE)
+    unknown
+        && (by_controller
+            || now.since(*task.unknown_since.get_or_insert(now)) >= UNKNOWN_TOPIC_GRACE)
 }
 
 /// The broker that a resource of configs names.
@@ -499,9 +557,10 @@ fn broker_named(kind: i8, name: &str) -> Option<BrokerId> {
 fn target(call: &AdminCall) -> Target {
     match call {
         AdminCall::DescribeLogDirs(id) => Target::Broker(BrokerId(*id)),
-        AdminCall::DeleteRecords { topic, partitions } => {
-            Target::Leaders(topic.clone(), Some(partitions.iter().map(|(partition, _)| *partition).collect()))
-        }
+        AdminCall::DeleteRecords { topic, partitions } => Target::Leaders(
+            topic.clone(),
+            Some(partitions.iter().map(|(partition, _)| *partition).collect()),
+        ),
         AdminCall::FetchOffsets { group, .. }
         | AdminCall::SetOffsets { group, .. }
         | AdminCall::CommitOffsets { group, .. }
@@ -510,22 +569,30 @@ fn target(call: &AdminCall) -> Target {
         | AdminCall::DeleteShareOffsets { group, .. }
         | AdminCall::RemoveShareMember { group, .. }
         | AdminCall::ReleaseStaticMember { group, .. }
-        | AdminCall::RemoveMembers { group, .. } => Target::Coordinator(KeyType::Group, group.clone()),
+        | AdminCall::RemoveMembers { group, .. } => {
+            Target::Coordinator(KeyType::Group, group.clone())
+        }
         AdminCall::ListGroups | AdminCall::ListTransactions(_) => Target::Every,
         AdminCall::DescribeTransaction(id) | AdminCall::ForceTerminateTransaction(id) => {
             Target::Coordinator(KeyType::Transaction, id.clone())
         }
-        AdminCall::ListOffsets { topic, partitions, .. }
+        AdminCall::ListOffsets {
+            topic, partitions, ..
+        }
         | AdminCall::DescribeProducers { topic, partitions } => {
             Target::Leaders(topic.clone(), partitions.clone())
         }
-        AdminCall::AbortTransaction(txn) => Target::Leaders(txn.topic.clone(), Some(vec![txn.partition])),
+        AdminCall::AbortTransaction(txn) => {
+            Target::Leaders(txn.topic.clone(), Some(vec![txn.partition]))
+        }
         // The host makes one call for each group.
         AdminCall::DescribeGroups(groups) | AdminCall::DeleteGroups(groups) => {
             Target::Coordinator(KeyType::Group, groups.first().cloned().unwrap_or_default())
         }
         AdminCall::DescribeConfigs(resources) => {
-            let broker = resources.iter().find_map(|(kind, name)| broker_named(*kind, name));
+            let broker = resources
+                .iter()
+                .find_map(|(kind, name)| broker_named(*kind, name));
             broker.map_or(Target::Any, Target::Broker)
         }
         _ => Target::Any,
@@ -534,11 +601,16 @@ fn target(call: &AdminCall) -> Target {
 
 /// The code of a broker's refusal of a config: that of the client's own check, if both say the same.
 fn config_refusal(call: &AdminCall, message: &str) -> Option<Coded> {
-    let same = |name: &str, value: &str| refusals_of(name, value).into_iter().find(|own| own.text == message);
+    let same = |name: &str, value: &str| {
+        refusals_of(name, value)
+            .into_iter()
+            .find(|own| own.text == message)
+    };
     match call {
-        AdminCall::CreateTopics { topics, .. } => {
-            topics.iter().flat_map(|topic| &topic.configs).find_map(|(name, value)| same(name, value))
-        }
+        AdminCall::CreateTopics { topics, .. } => topics
+            .iter()
+            .flat_map(|topic| &topic.configs)
+            .find_map(|(name, value)| same(name, value)),
         AdminCall::AlterConfigs { resources, .. } => {
             let mut changes = resources.iter().flat_map(|(_, _, changes)| changes);
             changes.find_map(|(name, value)| same(name, value.as_deref().unwrap_or_default()))

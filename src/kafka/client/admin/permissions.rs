@@ -37,34 +37,54 @@ impl Resource {
 /// The request about the resource that `call` describes, and its newest version to use.
 pub(super) fn probe(call: &AdminCall) -> (Request, i16) {
     match request(call, None) {
-        Request::Metadata(body) => (body.with_include_topic_authorized_operations(true).into(), 12),
+        Request::Metadata(body) => (
+            body.with_include_topic_authorized_operations(true).into(),
+            12,
+        ),
         // From version 6 on, a group that does not exist gets an error instead of its operations.
         Request::DescribeGroups(body) => (body.with_include_authorized_operations(true).into(), 5),
         // No API lists the operations of a transactional id. Any broker checks the permission to end a transaction before
         // it finds that it is not the coordinator, or that nobody has this producer id.
         Request::DescribeTransactions(body) => {
-            let id = body.transactional_ids.into_iter().next().unwrap_or(StrBytes::default().into());
+            let id = body
+                .transactional_ids
+                .into_iter()
+                .next()
+                .unwrap_or(StrBytes::default().into());
             let end = EndTxnRequest::default().with_transactional_id(id);
             (end.with_producer_id(ProducerId(i64::MAX)).into(), 3)
         }
-        _ => (DescribeClusterRequest::default().with_include_cluster_authorized_operations(true).into(), 0),
+        _ => (
+            DescribeClusterRequest::default()
+                .with_include_cluster_authorized_operations(true)
+                .into(),
+            0,
+        ),
     }
 }
 
 /// The names of the allowed operations, or `Done` if the broker does not tell.
 pub(super) fn operations(response: &Response) -> Result<AdminReply, ClientError> {
     let answer = match response {
-        Response::Metadata(body) => {
-            body.topics.first().map(|topic| (topic.error_code, topic.topic_authorized_operations))
+        Response::Metadata(body) => body
+            .topics
+            .first()
+            .map(|topic| (topic.error_code, topic.topic_authorized_operations)),
+        Response::DescribeGroups(body) => body
+            .groups
+            .first()
+            .map(|group| (group.error_code, group.authorized_operations)),
+        Response::DescribeCluster(body) => {
+            Some((body.error_code, body.cluster_authorized_operations))
         }
-        Response::DescribeGroups(body) => {
-            body.groups.first().map(|group| (group.error_code, group.authorized_operations))
-        }
-        Response::DescribeCluster(body) => Some((body.error_code, body.cluster_authorized_operations)),
-        Response::EndTxn(body) if body.error_code == ErrorCode::TransactionalIdAuthorizationFailed.code() => {
+        Response::EndTxn(body)
+            if body.error_code == ErrorCode::TransactionalIdAuthorizationFailed.code() =>
+        {
             Some((0, 0))
         }
-        Response::EndTxn(_) => return Ok(AdminReply::Names(vec!["Write".into(), "Describe".into()])),
+        Response::EndTxn(_) => {
+            return Ok(AdminReply::Names(vec!["Write".into(), "Describe".into()]));
+        }
         _ => None,
     };
     let (code, bits) = answer.unwrap_or((0, i32::MIN));
@@ -72,7 +92,10 @@ pub(super) fn operations(response: &Response) -> Result<AdminReply, ClientError>
         None | Some(ErrorCode::UnknownTopicOrPartition | ErrorCode::LeaderNotAvailable) => {}
         Some(error) => return Err(ClientError::protocol(error, None)),
     }
-    let allowed = OPERATIONS.iter().enumerate().filter(|(at, _)| bits & (1 << (FIRST_CODE + at)) != 0);
+    let allowed = OPERATIONS
+        .iter()
+        .enumerate()
+        .filter(|(at, _)| bits & (1 << (FIRST_CODE + at)) != 0);
     Ok(match bits {
         i32::MIN => AdminReply::Done(true),
         _ => AdminReply::Names(allowed.map(|(_, name)| (*name).to_owned()).collect()),

@@ -53,7 +53,8 @@ struct Progress {
 
 impl Progress {
     fn is_uncommitted(&self) -> bool {
-        self.processed.is_some_and(|processed| self.committed != Some(processed))
+        self.processed
+            .is_some_and(|processed| self.committed != Some(processed))
     }
 
     /// True while a rebalance, or the end of the consumer, has to wait for a commit. A refused commit is not repeated.
@@ -201,17 +202,24 @@ impl Commits {
     /// The error with which the coordinator keeps refusing commits that are tried again.
     pub fn retrying(&self) -> Option<ErrorCode> {
         let is_wanted = self.are_behind() || !self.calls.is_empty() || !self.starts.is_empty();
-        self.last_error.filter(|error| is_wanted && error.is_retriable())
+        self.last_error
+            .filter(|error| is_wanted && error.is_retriable())
     }
 
     /// The assigned partitions of a topic, also those that are being revoked.
     pub fn partitions_of(&self, topic: &TopicName) -> Vec<TopicPartition> {
-        self.partitions.keys().filter(|tp| tp.topic == *topic).cloned().collect()
+        self.partitions
+            .keys()
+            .filter(|tp| tp.topic == *topic)
+            .cloned()
+            .collect()
     }
 
     /// False if the partition is not assigned.
     fn change(&mut self, tp: &TopicPartition, change: &dyn Fn(&mut Progress)) -> bool {
-        let Some(progress) = self.partitions.get_mut(tp) else { return false };
+        let Some(progress) = self.partitions.get_mut(tp) else {
+            return false;
+        };
         change(progress);
         match progress.is_uncommitted() {
             true => self.uncommitted.insert(tp.clone()),
@@ -271,24 +279,38 @@ impl Commits {
 
     /// Every record of the partition below `next` is processed; the last one is of this leader epoch.
     pub fn processed(&mut self, tp: &TopicPartition, next: i64, leader_epoch: i32) {
-        self.change(tp, &|progress| (progress.processed, progress.leader_epoch) = (Some(next), leader_epoch));
+        self.change(tp, &|progress| {
+            (progress.processed, progress.leader_epoch) = (Some(next), leader_epoch)
+        });
     }
 
     /// The host has moved the position, to an offset that may not be known yet. The next commit has that one.
     pub fn moved(&mut self, tp: &TopicPartition, offset: Option<i64>) {
-        self.change(tp, &|progress| (progress.processed, progress.leader_epoch) = (offset, -1));
+        self.change(tp, &|progress| {
+            (progress.processed, progress.leader_epoch) = (offset, -1)
+        });
     }
 
     /// The processed offsets that are not committed yet, as the next offset of each partition.
     pub fn uncommitted(&self) -> impl Iterator<Item = (TopicName, i32, i64)> {
         let uncommitted = self.uncommitted.iter();
-        uncommitted
-            .filter_map(|tp| Some((tp.topic.clone(), tp.partition.0, self.partitions.get(tp)?.processed?)))
+        uncommitted.filter_map(|tp| {
+            Some((
+                tp.topic.clone(),
+                tp.partition.0,
+                self.partitions.get(tp)?.processed?,
+            ))
+        })
     }
 
     /// True while a rebalance, or the end of the consumer, has to wait for commits of these partitions. `others`: the number
     /// of the other ones.
-    pub fn are_awaited(&self, member: &Member, others: usize, of: impl Fn(&TopicPartition) -> bool) -> bool {
+    pub fn are_awaited(
+        &self,
+        member: &Member,
+        others: usize,
+        of: impl Fn(&TopicPartition) -> bool,
+    ) -> bool {
         let called = !self.calls.is_empty() && !mutated(Mutation::CommitsOutliveGeneration);
         let in_group = member.generation.is_some() && !self.is_over(member);
         let automatic = self.are_automatic() && in_group;
@@ -311,7 +333,10 @@ impl Commits {
         // Committed in the next generation, offsets could overwrite those of the partitions' new members.
         let is_over = self.is_over(member) && !mutated(Mutation::CommitsOutliveGeneration);
         if is_over {
-            self.fail_calls(&ClientError::protocol(ErrorCode::RebalanceInProgress, None), out);
+            self.fail_calls(
+                &ClientError::protocol(ErrorCode::RebalanceInProgress, None),
+                out,
+            );
         }
         while let Some(call) = self.calls.pop_front_if(|call| call.deadline <= turn.now) {
             let error = ClientError::of(
@@ -325,7 +350,13 @@ impl Commits {
             return;
         }
         if let Some(call) = self.calls.front().cloned() {
-            return self.send(turn, member, call.offsets, call.topic_ids, Kind::Call(call.id));
+            return self.send(
+                turn,
+                member,
+                call.offsets,
+                call.topic_ids,
+                Kind::Call(call.id),
+            );
         }
 
         let in_group = member.generation.is_some() && !is_over;
@@ -333,7 +364,9 @@ impl Commits {
             return;
         }
 
-        let Some(interval) = self.interval else { return };
+        let Some(interval) = self.interval else {
+            return;
+        };
         if !in_group || self.uncommitted.is_empty() {
             self.commit_at = None;
             return;
@@ -368,7 +401,10 @@ impl Commits {
         }
         let mut topics: SortedMap<TopicName, Vec<i32>> = SortedMap::new();
         for tp in &asked {
-            topics.entry(tp.topic.clone()).or_default().push(tp.partition.0);
+            topics
+                .entry(tp.topic.clone())
+                .or_default()
+                .push(tp.partition.0);
         }
         let topics = topics.into_iter().map(|(topic, partitions)| {
             OffsetFetchRequestTopic::default()
@@ -380,7 +416,12 @@ impl Commits {
             .with_topics(Some(topics.collect()))
             // OffsetFetch waits for commits in flight (KIP-447): an older offset would undo them.
             .with_require_stable(!mutated(Mutation::UnstableOffsets));
-        self.fetch = turn.ask(Lane::Group, body, OFFSET_FETCH_VERSION_MAX, self.request_timeout);
+        self.fetch = turn.ask(
+            Lane::Group,
+            body,
+            OFFSET_FETCH_VERSION_MAX,
+            self.request_timeout,
+        );
         self.fetch_at = Some(turn.now + RETRY);
     }
 
@@ -408,15 +449,24 @@ impl Commits {
             return None;
         }
 
-        let Ok(Response::OffsetFetch(body)) = result else { return None };
+        let Ok(Response::OffsetFetch(body)) = result else {
+            return None;
+        };
         self.fetch_at = None;
         self.known = true;
         let mut committed = Vec::new();
         for topic in &body.topics {
-            for partition in topic.partitions.iter().filter(|partition| partition.committed_offset >= 0) {
+            for partition in topic
+                .partitions
+                .iter()
+                .filter(|partition| partition.committed_offset >= 0)
+            {
                 let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
-                if self.change(&tp, &|progress| progress.committed = Some(partition.committed_offset)) {
-                    turn.net.leader_epoch_is(turn.now, &tp, partition.committed_leader_epoch);
+                if self.change(&tp, &|progress| {
+                    progress.committed = Some(partition.committed_offset)
+                }) {
+                    turn.net
+                        .leader_epoch_is(turn.now, &tp, partition.committed_leader_epoch);
                 }
                 self.starts.remove(&tp);
                 committed.push((tp, partition.committed_offset));
@@ -428,8 +478,10 @@ impl Commits {
 
     /// Commits the starts that are due. True if there are any.
     pub fn commit_starts(&mut self, turn: &mut Turn<'_>, member: &Member) -> bool {
-        let due =
-            self.starts.due(turn.now).map(|(tp, start)| (tp.topic.clone(), tp.partition.0, start, None));
+        let due = self
+            .starts
+            .due(turn.now)
+            .map(|(tp, start)| (tp.topic.clone(), tp.partition.0, start, None));
         let offsets: Vec<Offsets> = due.collect();
         let has_any = !offsets.is_empty();
         if has_any {
@@ -441,7 +493,9 @@ impl Commits {
 
     /// Commits what the host has finished and the group has not stored.
     pub fn commit_processed(&mut self, turn: &mut Turn<'_>, member: &Member) {
-        let offsets = self.uncommitted().map(|(topic, partition, next)| (topic, partition, next, None));
+        let offsets = self
+            .uncommitted()
+            .map(|(topic, partition, next)| (topic, partition, next, None));
         let offsets: Vec<Offsets> = offsets.collect();
         if self.interval.is_some() && !offsets.is_empty() {
             let topic_ids = self.ids_of(&offsets);
@@ -451,13 +505,17 @@ impl Commits {
 
     /// Empty unless all topics have an id.
     fn ids_of(&self, offsets: &[Offsets]) -> TopicIds {
-        let ids = offsets.iter().map(|(topic, ..)| Some((topic.clone(), *self.topic_ids.get(topic)?)));
+        let ids = offsets
+            .iter()
+            .map(|(topic, ..)| Some((topic.clone(), *self.topic_ids.get(topic)?)));
         ids.collect::<Option<_>>().unwrap_or_default()
     }
 
     /// The partition's progress, if the host has processed exactly the records below this offset.
     fn progress_at(&self, (topic, partition, next, _): &Offsets) -> Option<&Progress> {
-        let progress = self.partitions.get(&TopicPartition::new(topic.clone(), *partition));
+        let progress = self
+            .partitions
+            .get(&TopicPartition::new(topic.clone(), *partition));
         progress.filter(|progress| progress.processed == Some(*next))
     }
 
@@ -472,10 +530,15 @@ impl Commits {
         let mut topics: SortedMap<TopicName, Vec<OffsetCommitRequestPartition>> = SortedMap::new();
         for offset @ (topic, partition, next, metadata) in &offsets {
             let progress = self.progress_at(offset);
-            let metadata = metadata.clone().map(StrBytes::from_string).unwrap_or_default();
+            let metadata = metadata
+                .clone()
+                .map(StrBytes::from_string)
+                .unwrap_or_default();
             // Null tells tabmq's brokers to keep an offset that the partition's member has committed meanwhile.
             let is_offer = kind == Kind::Starts
-                && !self.partitions.contains_key(&TopicPartition::new(topic.clone(), *partition));
+                && !self
+                    .partitions
+                    .contains_key(&TopicPartition::new(topic.clone(), *partition));
             let committed = OffsetCommitRequestPartition::default()
                 .with_partition_index(*partition)
                 .with_committed_offset(*next)
@@ -501,9 +564,18 @@ impl Commits {
         if let (Kind::Call(_), Some(call)) = (kind, self.calls.front()) {
             timeout = timeout.min(call.deadline.since(turn.now));
         }
-        let version_max = if topic_ids.is_empty() { OFFSET_COMMIT_VERSION_MAX } else { OFFSET_COMMIT_BY_ID };
+        let version_max = if topic_ids.is_empty() {
+            OFFSET_COMMIT_VERSION_MAX
+        } else {
+            OFFSET_COMMIT_BY_ID
+        };
         let tag = turn.ask(Lane::Group, body, version_max, timeout);
-        self.commit = tag.map(|tag| Commit { tag, offsets, topic_ids, kind });
+        self.commit = tag.map(|tag| Commit {
+            tag,
+            offsets,
+            topic_ids,
+            kind,
+        });
     }
 
     /// Takes the response to OffsetCommit.
@@ -515,7 +587,9 @@ impl Commits {
         out: &mut Out,
     ) -> Answer {
         let mut answer = Answer::default();
-        let Some(commit) = self.commit.take_if(|commit| commit.tag == tag) else { return answer };
+        let Some(commit) = self.commit.take_if(|commit| commit.tag == tag) else {
+            return answer;
+        };
         let failure = match result {
             Ok(Response::OffsetCommit(body)) => self.note_committed(&commit, &body, &mut answer),
             Ok(_) => Some(ClientError::from(&NetError::Undecodable)),
@@ -535,22 +609,31 @@ impl Commits {
                 }
             }
             None => {
-                let stored =
-                    commit.offsets.into_iter().map(|(topic, partition, next, _)| (topic, partition, next));
-                out.events.push_back(ConsumerEvent::Committed(stored.collect()));
+                let stored = commit
+                    .offsets
+                    .into_iter()
+                    .map(|(topic, partition, next, _)| (topic, partition, next));
+                out.events
+                    .push_back(ConsumerEvent::Committed(stored.collect()));
             }
             Some(failure) if is_elsewhere(failure) => turn.coordinator.lost(turn.now),
             // The topic may have been created again.
             Some(_) if is_unknown => turn.net.refresh(turn.now),
             // No call would hear of it, and the records would be read again without a word.
-            Some(failure) if failure.reaction().is_fatal() && !error.is_some_and(may_pass) && !is_call => {
+            Some(failure)
+                if failure.reaction().is_fatal() && !error.is_some_and(may_pass) && !is_call =>
+            {
                 self.starts = StartCommits::default();
                 (self.interval, self.failure) = (None, Some(failure.clone()));
             }
             Some(failure)
-                if failure.reaction() == Reaction::Report && !is_call && error != self.last_error =>
+                if failure.reaction() == Reaction::Report
+                    && !is_call
+                    && error != self.last_error =>
             {
-                out.events.push_back(ConsumerEvent::PartitionFailed(failure.clone().repeated(tag.api)));
+                out.events.push_back(ConsumerEvent::PartitionFailed(
+                    failure.clone().repeated(tag.api),
+                ));
             }
             Some(_) => {}
         }
@@ -592,13 +675,17 @@ impl Commits {
     ) -> Option<ClientError> {
         let mut asked = SortedMap::new();
         for (topic, partition, next, _) in &commit.offsets {
-            asked.entry(TopicPartition::new(topic.clone(), *partition)).or_insert(*next);
+            asked
+                .entry(TopicPartition::new(topic.clone(), *partition))
+                .or_insert(*next);
         }
 
         let mut error = None;
         for topic in &body.topics {
-            let by_id =
-                commit.topic_ids.iter().find(|(_, id)| topic.name.is_empty() && **id == topic.topic_id);
+            let by_id = commit
+                .topic_ids
+                .iter()
+                .find(|(_, id)| topic.name.is_empty() && **id == topic.topic_id);
             let name = by_id.map_or(topic.name.as_str(), |(name, _)| name.as_str());
             for partition in &topic.partitions {
                 let tp = TopicPartition::new(name, partition.partition_index);
@@ -608,7 +695,9 @@ impl Commits {
                     other => other,
                 };
                 error = error.or_else(|| failed.map(|failed| error_in(failed, name)));
-                let Some(&next) = asked.get(&tp) else { continue };
+                let Some(&next) = asked.get(&tp) else {
+                    continue;
+                };
                 match failed {
                     // The metadata would be too large at the next attempt, too.
                     None | Some(ErrorCode::OffsetMetadataTooLarge) => {
@@ -639,7 +728,10 @@ impl Commits {
         out: &mut Out,
     ) {
         if self.is_over(member) {
-            return out.reply(call, Err(ClientError::protocol(ErrorCode::RebalanceInProgress, None)));
+            return out.reply(
+                call,
+                Err(ClientError::protocol(ErrorCode::RebalanceInProgress, None)),
+            );
         }
         // The commit would have no generation, and an empty group takes such a commit for an admin's.
         if let Some(error) = self.lost {
@@ -647,9 +739,20 @@ impl Commits {
         }
 
         // Offsets that the host has chosen by itself are meant for whichever topic has that name.
-        let is_progress = offsets.iter().all(|offset| self.progress_at(offset).is_some());
-        let topic_ids = if is_progress { self.ids_of(&offsets) } else { TopicIds::new() };
-        self.calls.push_back(Call { id: call, offsets, topic_ids, deadline: now + self.request_timeout });
+        let is_progress = offsets
+            .iter()
+            .all(|offset| self.progress_at(offset).is_some());
+        let topic_ids = if is_progress {
+            self.ids_of(&offsets)
+        } else {
+            TopicIds::new()
+        };
+        self.calls.push_back(Call {
+            id: call,
+            offsets,
+            topic_ids,
+            deadline: now + self.request_timeout,
+        });
     }
 
     /// Answers all calls of the host with this error.
@@ -661,19 +764,30 @@ impl Commits {
 
     /// When `act` is to be called next. `connected` is true while the coordinator is known.
     pub fn next_deadline(&self, now: Instant, connected: bool) -> Option<Instant> {
-        let fetch = self.fetch_at.filter(|at| self.fetch.is_none() && connected && *at > now);
-        let commit = self.commit_at.filter(|at| self.commit.is_none() && connected && *at > now);
+        let fetch = self
+            .fetch_at
+            .filter(|at| self.fetch.is_none() && connected && *at > now);
+        let commit = self
+            .commit_at
+            .filter(|at| self.commit.is_none() && connected && *at > now);
         let calls = self.calls.front().map(|call| call.deadline);
-        [calls, fetch, commit, self.starts.next_deadline(now)].into_iter().flatten().min()
+        [calls, fetch, commit, self.starts.next_deadline(now)]
+            .into_iter()
+            .flatten()
+            .min()
     }
 }
 
 /// The first error of a response to OffsetFetch.
 fn first_error(body: &OffsetFetchResponse) -> Option<ClientError> {
-    let whole = ErrorCode::try_from_code(body.error_code).map(|error| ClientError::protocol(error, None));
+    let whole =
+        ErrorCode::try_from_code(body.error_code).map(|error| ClientError::protocol(error, None));
     whole.or_else(|| {
         body.topics.iter().find_map(|topic| {
-            let error = topic.partitions.iter().find_map(|one| ErrorCode::try_from_code(one.error_code))?;
+            let error = topic
+                .partitions
+                .iter()
+                .find_map(|one| ErrorCode::try_from_code(one.error_code))?;
             Some(error_in(error, &topic.name))
         })
     })
@@ -690,7 +804,12 @@ fn error_in(error: ErrorCode, topic: &str) -> ClientError {
 
 /// True if the coordinator has to be found again.
 fn is_elsewhere(error: &ClientError) -> bool {
-    let is_moved = |code| matches!(code, ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable);
+    let is_moved = |code| {
+        matches!(
+            code,
+            ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable
+        )
+    };
     error.retriable() && error.code().is_none_or(is_moved)
 }
 
@@ -704,7 +823,8 @@ mod tests {
 
     /// While a member waits for its next assignment, it is in a new generation already, and others have its partitions.
     #[test]
-    fn offsets_are_committed_in_the_generation_in_which_their_partitions_were_assigned_and_in_no_other() {
+    fn offsets_are_committed_in_the_generation_in_which_their_partitions_were_assigned_and_in_no_other()
+     {
         let (now, wait) = (Instant(1000), Duration::from_secs(5));
         for (generation, is_sent) in [(1, true), (2, false)] {
             let mut net = Net::new("alone".to_owned(), vec![("broker".to_owned(), 9092)], wait);
@@ -715,15 +835,34 @@ mod tests {
             commits.assign(now, Generation(1), std::slice::from_ref(&tp), |_| false);
             commits.revoke(true);
             commits.processed(&tp, 5, 0);
-            let member =
-                Member { id: "me".to_owned(), generation: Some(Generation(generation)), instance_id: None };
+            let member = Member {
+                id: "me".to_owned(),
+                generation: Some(Generation(generation)),
+                instance_id: None,
+            };
             let mut out = Out::default();
-            commits.call(now, &member, CallId(1), vec![(tp.topic.clone(), 0, 5, None)], &mut out);
-            let turn = &mut Turn { now, net: &mut net, coordinator: &mut coordinator };
+            commits.call(
+                now,
+                &member,
+                CallId(1),
+                vec![(tp.topic.clone(), 0, 5, None)],
+                &mut out,
+            );
+            let turn = &mut Turn {
+                now,
+                net: &mut net,
+                coordinator: &mut coordinator,
+            };
             commits.act(turn, &member, HostWork::default(), &mut out);
             let sent = net.take_unsent().into_iter().map(|(_, request)| request);
-            let sent = sent.filter(|request| matches!(request, Request::OffsetCommit(_))).count();
-            assert_eq!((sent == 1, out.replies.is_empty()), (is_sent, is_sent), "generation {generation}");
+            let sent = sent
+                .filter(|request| matches!(request, Request::OffsetCommit(_)))
+                .count();
+            assert_eq!(
+                (sent == 1, out.replies.is_empty()),
+                (is_sent, is_sent),
+                "generation {generation}"
+            );
         }
     }
 }

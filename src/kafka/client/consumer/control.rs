@@ -76,8 +76,10 @@ impl DeliveryControl for Consumer {
         if is_suspended {
             self.commit_at_once(now);
         }
-        let is_static =
-            self.group.as_ref().is_some_and(|group| group.membership.member().instance_id.is_some());
+        let is_static = self
+            .group
+            .as_ref()
+            .is_some_and(|group| group.membership.member().instance_id.is_some());
         self.is_suspended = is_suspended && !is_static;
     }
 

@@ -60,7 +60,11 @@ impl Deliveries {
     pub fn new(records_max: Option<usize>, max_poll_interval: Duration) -> Self {
         let records_max = records_max.unwrap_or(usize::MAX).max(1);
         Self {
-            demand: Demand { records_max, concurrency: 1, is_paced: false },
+            demand: Demand {
+                records_max,
+                concurrency: 1,
+                is_paced: false,
+            },
             max_poll_interval,
             poll: None,
             batches: SortedMap::new(),
@@ -71,7 +75,11 @@ impl Deliveries {
     /// Takes a poll of the host. An earlier one ends without batches.
     pub fn poll(&mut self, call: CallId, batches_max: usize, deadline: Instant, out: &mut Out) {
         self.end_poll(out);
-        self.poll = Some(Poll { call, batches_max: batches_max.max(1), deadline });
+        self.poll = Some(Poll {
+            call,
+            batches_max: batches_max.max(1),
+            deadline,
+        });
     }
 
     /// Answers the poll without batches.
@@ -92,7 +100,16 @@ impl Deliveries {
             && let Some((tp, batch)) = fetcher.next_batch(now, self.demand, |tp| self.is_free(tp))
         {
             let ((first, next), leader_epoch) = (batch.offsets(), batch.leader_epoch);
-            self.batches.insert(tp, WithHost { since: now, first, next, leader_epoch, moot: false });
+            self.batches.insert(
+                tp,
+                WithHost {
+                    since: now,
+                    first,
+                    next,
+                    leader_epoch,
+                    moot: false,
+                },
+            );
             batches.push(batch);
         }
 
@@ -158,8 +175,13 @@ impl Deliveries {
 
     /// Of these partitions, the one whose batch the host has had longest, if its result still counts.
     pub fn counted(&self, of: impl Fn(&TopicPartition) -> bool) -> Option<&TopicPartition> {
-        let counted = self.batches.iter().filter(|(tp, batch)| !batch.moot && of(tp));
-        counted.min_by_key(|(_, batch)| batch.since).map(|(tp, _)| tp)
+        let counted = self
+            .batches
+            .iter()
+            .filter(|(tp, batch)| !batch.moot && of(tp));
+        counted
+            .min_by_key(|(_, batch)| batch.since)
+            .map(|(tp, _)| tp)
     }
 
     /// True while the host has any batch for longer than `max_poll_interval`.
@@ -168,14 +190,20 @@ impl Deliveries {
     }
 
     fn overdue_at(&self) -> Option<Instant> {
-        self.batches.values().map(|batch| batch.since + self.max_poll_interval).min()
+        self.batches
+            .values()
+            .map(|batch| batch.since + self.max_poll_interval)
+            .min()
     }
 
     /// When the poll ends, a pause ends for it, or the first batch is overdue.
     pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let poll = self.poll.as_ref().map(|poll| poll.deadline);
         let retry = poll.and(self.postponed.values().min().copied());
-        earliest(earliest(poll, retry), self.overdue_at().filter(|at| *at > now))
+        earliest(
+            earliest(poll, retry),
+            self.overdue_at().filter(|at| *at > now),
+        )
     }
 }
 
@@ -183,6 +211,10 @@ impl WithHost {
     /// What the host has finished, if it is below `next`. `None` if that doesn't count.
     fn finished(&self, next: i64) -> Option<Finished> {
         let counts = !self.moot && (self.first..=self.next).contains(&next);
-        counts.then_some(Finished { next, leader_epoch: self.leader_epoch, is_nothing: next == self.first })
+        counts.then_some(Finished {
+            next,
+            leader_epoch: self.leader_epoch,
+            is_nothing: next == self.first,
+        })
     }
 }

@@ -24,17 +24,44 @@ pub(super) struct Group {
 
 impl Consumer {
     /// Lets the membership act, if there is a group, and does what its events say.
-    pub(super) fn in_group(&mut self, now: Instant, act: impl FnOnce(&mut dyn Membership, &mut Turn<'_>)) {
-        let Some(Group { coordinator, membership, .. }) = &mut self.group else { return };
-        act(&mut **membership, &mut Turn { now, net: &mut self.net, coordinator });
-        while let Some(event) = self.group.as_mut().and_then(|group| group.membership.next_event()) {
+    pub(super) fn in_group(
+        &mut self,
+        now: Instant,
+        act: impl FnOnce(&mut dyn Membership, &mut Turn<'_>),
+    ) {
+        let Some(Group {
+            coordinator,
+            membership,
+            ..
+        }) = &mut self.group
+        else {
+            return;
+        };
+        act(
+            &mut **membership,
+            &mut Turn {
+                now,
+                net: &mut self.net,
+                coordinator,
+            },
+        );
+        while let Some(event) = self
+            .group
+            .as_mut()
+            .and_then(|group| group.membership.next_event())
+        {
             self.on_event(now, event);
         }
     }
 
     fn on_event(&mut self, now: Instant, event: Event) {
         let event = match event {
-            Event::Assigned { generation, leader_id, assignor, partitions } => {
+            Event::Assigned {
+                generation,
+                leader_id,
+                assignor,
+                partitions,
+            } => {
                 self.on_assigned(now, generation, &each(&partitions));
                 self.assigned(generation, leader_id, assignor)
             }
@@ -50,9 +77,17 @@ impl Consumer {
                 }
                 ConsumerEvent::Lost
             }
-            Event::Assign { generation, assignor, members, topics } => {
-                ConsumerEvent::Assign { generation, protocol: assignor, members, topics }
-            }
+            Event::Assign {
+                generation,
+                assignor,
+                members,
+                topics,
+            } => ConsumerEvent::Assign {
+                generation,
+                protocol: assignor,
+                members,
+                topics,
+            },
             Event::Heartbeat => ConsumerEvent::Heartbeat,
             Event::Refused(error) => {
                 let Some(group) = &self.group else { return };
@@ -73,7 +108,8 @@ impl Consumer {
             self.notices.push(ConsumerNotice::Overdue(late.clone()));
         }
         self.deliveries.ignore_others(|tp| self.fetcher.reads(tp));
-        self.commits.assign(now, generation, added, |tp| self.fetcher.reads(tp));
+        self.commits
+            .assign(now, generation, added, |tp| self.fetcher.reads(tp));
 
         for tp in added {
             self.fetcher.add(tp.clone());
@@ -129,16 +165,30 @@ impl Consumer {
     ) -> ConsumerEvent {
         let mut partitions = Assignment::new();
         for tp in self.fetcher.partitions() {
-            partitions.entry(tp.topic.clone()).or_default().push(tp.partition.0);
+            partitions
+                .entry(tp.topic.clone())
+                .or_default()
+                .push(tp.partition.0);
         }
-        let member_id = self.group.as_ref().map(|group| group.membership.member().id.clone());
+        let member_id = self
+            .group
+            .as_ref()
+            .map(|group| group.membership.member().id.clone());
         let member_id = member_id.unwrap_or_default();
-        ConsumerEvent::Assigned { generation, member_id, leader_id, protocol, partitions }
+        ConsumerEvent::Assigned {
+            generation,
+            member_id,
+            leader_id,
+            protocol,
+            partitions,
+        }
     }
 
     /// True if other members may get this one's partitions when it leaves.
     pub(super) fn has_peers(&self) -> bool {
-        let Some(group) = &self.group else { return false };
+        let Some(group) = &self.group else {
+            return false;
+        };
         group.membership.has_peers().unwrap_or_else(|| {
             let topics = self.topics.keys().filter_map(|topic| self.net.topic(topic));
             let partitions: usize = topics.map(|meta| meta.partitions.len()).sum();
@@ -149,7 +199,9 @@ impl Consumer {
     /// Joins the group, or tells it of other topics.
     pub(super) fn join(&mut self, now: Instant) {
         let topics = self.topics.keys().cloned().collect();
-        self.in_group(now, |membership, turn| membership.subscribe(turn.now, topics));
+        self.in_group(now, |membership, turn| {
+            membership.subscribe(turn.now, topics)
+        });
     }
 
     pub(super) fn act_in_group(&mut self, now: Instant) {
@@ -157,7 +209,9 @@ impl Consumer {
         group.coordinator.find(now, &mut self.net);
 
         let host = HostState {
-            unfinished: self.is_unfinished(self.fetcher.partitions().len(), |tp| !self.fetcher.reads(tp)),
+            unfinished: self.is_unfinished(self.fetcher.partitions().len(), |tp| {
+                !self.fetcher.reads(tp)
+            }),
             overdue: self.is_suspended || self.deliveries.are_overdue(now),
             closing: self.closing.is_some(),
         };
@@ -165,16 +219,30 @@ impl Consumer {
 
         let work = HostWork {
             may_commit: self.deliveries.is_busy_with(|tp| {
-                self.closing.is_some() || !self.fetcher.reads(tp) || self.commits.starts.contains(tp)
+                self.closing.is_some()
+                    || !self.fetcher.reads(tp)
+                    || self.commits.starts.contains(tp)
             }),
             is_caught_up: !self.deliveries.is_busy_with(|_| true) && !self.fetcher.has_records(),
         };
-        let Some(Group { coordinator, membership, .. }) = &mut self.group else { return };
+        let Some(Group {
+            coordinator,
+            membership,
+            ..
+        }) = &mut self.group
+        else {
+            return;
+        };
         if membership.waits_for_host() || self.closing.is_some() {
             self.commits.hurry(now);
         }
-        let turn = &mut Turn { now, net: &mut self.net, coordinator };
-        self.commits.act(turn, membership.member(), work, &mut self.out);
+        let turn = &mut Turn {
+            now,
+            net: &mut self.net,
+            coordinator,
+        };
+        self.commits
+            .act(turn, membership.member(), work, &mut self.out);
 
         self.in_group(now, |membership, turn| membership.check_metadata(turn));
     }
@@ -197,10 +265,21 @@ impl Consumer {
 
     /// Sends the automatic commits without waiting for earlier ones. False if the consumer is not in a group.
     pub(super) fn commit_at_once(&mut self, now: Instant) -> bool {
-        let Some(Group { coordinator, membership, .. }) = &mut self.group else { return false };
+        let Some(Group {
+            coordinator,
+            membership,
+            ..
+        }) = &mut self.group
+        else {
+            return false;
+        };
         let is_member = membership.member().generation.is_some() && !membership.is_out();
         if is_member {
-            let turn = &mut Turn { now, net: &mut self.net, coordinator };
+            let turn = &mut Turn {
+                now,
+                net: &mut self.net,
+                coordinator,
+            };
             self.commits.commit_starts(turn, membership.member());
             self.commits.commit_processed(turn, membership.member());
         }
@@ -210,16 +289,34 @@ impl Consumer {
     /// Leaves the group as soon as everything is finished. True if the consumer is out of it.
     pub(super) fn leave(&mut self, now: Instant) -> bool {
         let unfinished = self.is_last_check_pending(now) || self.is_unfinished(0, |_| true);
-        let group = self.group.as_mut().filter(|group| self.started && !group.membership.is_out());
-        let Some(Group { coordinator, membership, .. }) = group else { return true };
+        let group = self
+            .group
+            .as_mut()
+            .filter(|group| self.started && !group.membership.is_out());
+        let Some(Group {
+            coordinator,
+            membership,
+            ..
+        }) = group
+        else {
+            return true;
+        };
         if !unfinished {
-            membership.leave(&mut Turn { now, net: &mut self.net, coordinator });
+            membership.leave(&mut Turn {
+                now,
+                net: &mut self.net,
+                coordinator,
+            });
         }
         membership.is_out()
     }
 
     pub(super) fn group_deadline(&self) -> Option<Instant> {
-        let Group { coordinator, membership, .. } = self.group.as_ref().filter(|_| self.started)?;
+        let Group {
+            coordinator,
+            membership,
+            ..
+        } = self.group.as_ref().filter(|_| self.started)?;
         let connected = coordinator.is_known();
         let member = membership.next_deadline(self.now, connected);
         earliest(
@@ -232,7 +329,9 @@ impl Consumer {
 /// The partitions of an assignment, one by one.
 fn each(assignment: &Assignment) -> Vec<TopicPartition> {
     let partitions = assignment.iter().flat_map(|(topic, partitions)| {
-        partitions.iter().map(|partition| TopicPartition::new(topic.clone(), *partition))
+        partitions
+            .iter()
+            .map(|partition| TopicPartition::new(topic.clone(), *partition))
     });
     partitions.collect()
 }

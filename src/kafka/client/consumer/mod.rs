@@ -29,7 +29,8 @@ use super::fetcher::{FetchOptions, Fetcher};
 use super::membership::{Classic, Incremental, MemberOptions, Membership};
 use super::net::{Net, Tag};
 use super::{
-    CallId, Client, ClientError, ClientInput, ClientOutput, FailureKind, NetError, Outbox, not_before,
+    CallId, Client, ClientError, ClientInput, ClientOutput, FailureKind, NetError, Outbox,
+    not_before,
 };
 use commits::Commits;
 use deliveries::{Deliveries, Finished};
@@ -107,7 +108,9 @@ impl Client for Consumer {
         }
         while let Some(api) = self.net.take_unexplained() {
             let error = ClientError::protocol(ErrorCode::UnknownServerError, None);
-            self.out.events.push_back(ConsumerEvent::PartitionFailed(error.repeated(api)));
+            self.out
+                .events
+                .push_back(ConsumerEvent::PartitionFailed(error.repeated(api)));
         }
         if let Some(error) = self.commits.failure.take() {
             self.crash(error);
@@ -126,7 +129,8 @@ impl Client for Consumer {
 
         // The next fetch leaves first, so that the broker works while the last one is decoded.
         if self.second_turn.is_none() {
-            self.deliveries.hand_out(now, &mut self.fetcher, &mut self.out);
+            self.deliveries
+                .hand_out(now, &mut self.fetcher, &mut self.out);
         }
         if self.closing.is_none() && !self.crashed && self.awaits_starts.is_none() {
             self.fetcher.fetch(now, &mut self.net);
@@ -134,7 +138,10 @@ impl Client for Consumer {
         for error in self.fetcher.take_failures() {
             match error.reaction() {
                 Reaction::Stop => self.crash(error),
-                _ => self.out.events.push_back(ConsumerEvent::PartitionFailed(error)),
+                _ => self
+                    .out
+                    .events
+                    .push_back(ConsumerEvent::PartitionFailed(error)),
             }
         }
         self.close_if_left(now);
@@ -172,9 +179,10 @@ impl Consumer {
         };
         let membership: Box<dyn Membership> = match options.protocol {
             GroupProtocol::Classic => Box::new(Classic::new(member)),
-            GroupProtocol::Consumer { member_id, assignor } => {
-                Box::new(Incremental::new(member, member_id, assignor))
-            }
+            GroupProtocol::Consumer {
+                member_id,
+                assignor,
+            } => Box::new(Incremental::new(member, member_id, assignor)),
         };
         let fetching = FetchOptions {
             min_bytes: options.fetch_min_bytes,
@@ -222,7 +230,9 @@ impl Consumer {
     #[must_use]
     pub fn with_instance_id(mut self, instance_id: String) -> Self {
         if let Some(group) = &mut self.group {
-            group.membership.make_static(StrBytes::from_string(instance_id));
+            group
+                .membership
+                .make_static(StrBytes::from_string(instance_id));
         }
         self
     }
@@ -235,12 +245,15 @@ impl Consumer {
     /// The offset below which the host has finished all records of a partition. It passes markers and aborted records,
     /// too. `None` until it is known, and while the host has a batch of the partition.
     pub fn position(&self, tp: &TopicPartition) -> Option<i64> {
-        self.fetcher.position(tp).filter(|_| !self.deliveries.is_busy_with(|busy| busy == tp))
+        self.fetcher
+            .position(tp)
+            .filter(|_| !self.deliveries.is_busy_with(|busy| busy == tp))
     }
 
     /// True while the host has paused the partition.
     pub fn is_paused(&self, topic: &TopicName, partition: i32) -> bool {
-        self.fetcher.is_paused(&TopicPartition::new(topic.clone(), partition))
+        self.fetcher
+            .is_paused(&TopicPartition::new(topic.clone(), partition))
     }
 
     /// The error that the consumer is retrying, for a host whose wait for the first assignment has timed out.
@@ -265,7 +278,10 @@ impl Consumer {
         if self.checked.replace(self.net.metadata_version()) == self.checked {
             return;
         }
-        let refusal = self.topics.keys().find_map(|topic| self.net.topic_refusal(topic));
+        let refusal = self
+            .topics
+            .keys()
+            .find_map(|topic| self.net.topic_refusal(topic));
         if let Some(error) = refusal {
             self.crash(error);
         }
@@ -279,25 +295,39 @@ impl Consumer {
         // Handlers may finish and commit their batches while the consumer closes.
         let finishes = matches!(
             call,
-            ConsumerCall::Progress { .. } | ConsumerCall::Processed { .. } | ConsumerCall::Commit(_)
+            ConsumerCall::Progress { .. }
+                | ConsumerCall::Processed { .. }
+                | ConsumerCall::Commit(_)
         );
         if self.closed || (self.closing.is_some() && !finishes) {
-            let error =
-                ClientError::of(FailureKind::Closed, coded!("clientClosed", "The consumer is closed."));
+            let error = ClientError::of(
+                FailureKind::Closed,
+                coded!("clientClosed", "The consumer is closed."),
+            );
             return self.out.reply(id, Err(error));
         }
         match call {
-            ConsumerCall::Progress { topic, partition, next } => {
+            ConsumerCall::Progress {
+                topic,
+                partition,
+                next,
+            } => {
                 let tp = TopicPartition::new(topic, partition);
                 let finished = self.deliveries.progress(now, &tp, next);
                 self.on_finished(&tp, finished);
             }
-            ConsumerCall::Processed { topic, partition, next } => {
+            ConsumerCall::Processed {
+                topic,
+                partition,
+                next,
+            } => {
                 let tp = TopicPartition::new(topic, partition);
                 let finished = self.deliveries.give_back(&tp, next);
                 match finished {
                     // The host may be waiting for more records, and would get the same ones again at once.
-                    Some(Finished { is_nothing: true, .. }) if !self.deliveries.is_postponed(&tp) => {
+                    Some(Finished {
+                        is_nothing: true, ..
+                    }) if !self.deliveries.is_postponed(&tp) => {
                         self.fetcher.read_again(&tp, next);
                     }
                     Some(_) => self.fetcher.finish(&tp, next),
@@ -305,7 +335,10 @@ impl Consumer {
                 }
                 self.on_finished(&tp, finished);
             }
-            ConsumerCall::Subscribe { topics, from_beginning } => {
+            ConsumerCall::Subscribe {
+                topics,
+                from_beginning,
+            } => {
                 for topic in topics {
                     self.net.want_topic(now, &topic);
                     self.topics.insert(topic, from_beginning);
@@ -320,13 +353,24 @@ impl Consumer {
                 self.join(now);
             }
             ConsumerCall::Poll { batches_max, wait } => {
-                return self.deliveries.poll(id, batches_max, now + wait, &mut self.out);
+                return self
+                    .deliveries
+                    .poll(id, batches_max, now + wait, &mut self.out);
             }
-            ConsumerCall::Assign { generation, assignments } => {
-                self.in_group(now, |membership, turn| membership.assign(turn, generation, assignments));
+            ConsumerCall::Assign {
+                generation,
+                assignments,
+            } => {
+                self.in_group(now, |membership, turn| {
+                    membership.assign(turn, generation, assignments)
+                });
             }
             ConsumerCall::Commit(offsets) => return self.commit(now, id, offsets),
-            ConsumerCall::Seek { topic, partition, offset } => {
+            ConsumerCall::Seek {
+                topic,
+                partition,
+                offset,
+            } => {
                 self.seek(now, TopicPartition::new(topic, partition), offset);
             }
             ConsumerCall::Pause(topics) => {
@@ -353,7 +397,10 @@ impl Consumer {
     }
 
     fn on_finished(&mut self, tp: &TopicPartition, finished: Option<Finished>) {
-        if let Some(Finished { next, leader_epoch, .. }) = finished {
+        if let Some(Finished {
+            next, leader_epoch, ..
+        }) = finished
+        {
             self.commits.processed(tp, next, leader_epoch);
         }
     }
@@ -385,7 +432,8 @@ impl Consumer {
             Some(_) => "The consumer does not run: nothing to commit.",
             None => "groupId: a consumer without a group has nowhere to commit to",
         };
-        self.out.reply(id, Err(ClientError::new(FailureKind::Invalid, invalid)));
+        self.out
+            .reply(id, Err(ClientError::new(FailureKind::Invalid, invalid)));
     }
 
     fn on_response(&mut self, now: Instant, tag: Tag, result: Result<Response, NetError>) {
@@ -397,13 +445,22 @@ impl Consumer {
                 }
             }
             (ApiKey::FindCoordinator, Some(group)) => {
-                if let Some(error) = group.coordinator.on_response(now, &mut self.net, tag, result) {
+                if let Some(error) = group
+                    .coordinator
+                    .on_response(now, &mut self.net, tag, result)
+                {
                     self.refused(error);
                 }
             }
             (ApiKey::OffsetFetch, Some(Group { coordinator, .. })) => {
-                let turn = &mut Turn { now, net: &mut self.net, coordinator };
-                let Some(committed) = self.commits.on_fetched(turn, tag, result) else { return };
+                let turn = &mut Turn {
+                    now,
+                    net: &mut self.net,
+                    coordinator,
+                };
+                let Some(committed) = self.commits.on_fetched(turn, tag, result) else {
+                    return;
+                };
                 for (tp, offset) in committed {
                     self.fetcher.start_at(&tp, offset);
                     self.start_positions.committed(&tp, offset);
@@ -411,7 +468,11 @@ impl Consumer {
                 self.fetcher.starts_are_due(now);
             }
             (ApiKey::OffsetCommit, Some(Group { coordinator, .. })) => {
-                let turn = &mut Turn { now, net: &mut self.net, coordinator };
+                let turn = &mut Turn {
+                    now,
+                    net: &mut self.net,
+                    coordinator,
+                };
                 let answer = self.commits.on_committed(turn, tag, result, &mut self.out);
                 for (tp, offset) in &answer.stored {
                     self.start_positions.committed(tp, *offset);
@@ -421,7 +482,9 @@ impl Consumer {
                 }
             }
             _ => {
-                self.in_group(now, |membership, turn| membership.on_response(turn, tag, result));
+                self.in_group(now, |membership, turn| {
+                    membership.on_response(turn, tag, result)
+                });
             }
         }
     }
@@ -433,7 +496,10 @@ impl Consumer {
             return;
         }
         for topic in self.topics.keys() {
-            let meta = self.net.topic(topic).filter(|meta| !meta.partitions.is_empty());
+            let meta = self
+                .net
+                .topic(topic)
+                .filter(|meta| !meta.partitions.is_empty());
             let Some(meta) = meta else {
                 self.reads_all_of = None;
                 if !self.crashed {
@@ -456,7 +522,10 @@ impl Consumer {
     /// Without a group: tells what is read, once it is known of each partition from where.
     fn tell_positions(&mut self) {
         let located = self.fetcher.located();
-        if self.group.is_none() && located != self.told && located == self.fetcher.partitions().len() {
+        if self.group.is_none()
+            && located != self.told
+            && located == self.fetcher.partitions().len()
+        {
             self.told = located;
             let event = self.assigned(Generation::default(), String::new(), String::new());
             self.out.events.push_back(event);
@@ -464,7 +533,9 @@ impl Consumer {
     }
 
     fn close_if_left(&mut self, now: Instant) {
-        let Some(closing) = &mut self.closing else { return };
+        let Some(closing) = &mut self.closing else {
+            return;
+        };
         if self.deliveries.is_busy_with(|_| true) {
             closing.handlers_work(now);
         }
@@ -475,8 +546,10 @@ impl Consumer {
             self.net.close();
             // The host may keep this consumer for the start positions of its next one.
             self.fetcher.drop_records();
-            let error =
-                ClientError::of(FailureKind::Closed, coded!("closedFirst", "The consumer was closed first."));
+            let error = ClientError::of(
+                FailureKind::Closed,
+                coded!("closedFirst", "The consumer was closed first."),
+            );
             self.commits.fail_calls(&error, &mut self.out);
             self.out.reply(call, Ok(ConsumerReply::Done));
         }
@@ -486,14 +559,19 @@ impl Consumer {
         if self.closed {
             return None;
         }
-        let closing = self.closing.as_ref().map(|closing| closing.next_deadline(self.now));
+        let closing = self
+            .closing
+            .as_ref()
+            .map(|closing| closing.next_deadline(self.now));
         let parts = [
             self.net.next_deadline(),
             self.fetcher.next_deadline(self.now),
             self.deliveries.next_deadline(self.now),
             self.group_deadline(),
             self.awaits_starts.map(|(_, until)| until),
-            self.last_check.map(|check| check.until).filter(|until| *until > self.now),
+            self.last_check
+                .map(|check| check.until)
+                .filter(|until| *until > self.now),
         ];
         parts.into_iter().fold(closing, earliest)
     }

@@ -103,8 +103,11 @@ fn quiet(notice: &ConsumerNotice) -> Duration {
 impl Consumer {
     /// The notices so far, with those of the waits that have lasted too long by now.
     pub(super) fn due_notices(&mut self, now: Instant) -> Vec<ConsumerNotice> {
-        let is_running =
-            self.started && !self.crashed && !self.is_suspended && self.closing.is_none() && !self.closed;
+        let is_running = self.started
+            && !self.crashed
+            && !self.is_suspended
+            && self.closing.is_none()
+            && !self.closed;
         if is_running && self.notices.check_at <= now {
             self.notices.check_at = now + CHECK_INTERVAL;
             self.notices.follow(now, self.waits(now));
@@ -120,25 +123,49 @@ impl Consumer {
                 // A member that waits for its own handlers is not idle.
                 (!self.deliveries.is_busy_with(|_| true)).then_some(ConsumerNotice::NoAssignment)
             } else {
-                self.commits.are_unstable().then_some(ConsumerNotice::PendingOffsets)
+                self.commits
+                    .are_unstable()
+                    .then_some(ConsumerNotice::PendingOffsets)
             }
         });
 
-        let is_missing =
-            |topic: &&TopicName| self.net.topic(topic).is_some_and(|meta| meta.partitions.is_empty());
-        let of_topic = self.topics.keys().find(is_missing).cloned().map(ConsumerNotice::NoTopic);
-        let of_leader = self.fetcher.without_leader(&self.net).cloned().map(ConsumerNotice::NoLeader);
-        let of_transaction = self.fetcher.behind_transaction().map(|(partition, offset)| {
-            ConsumerNotice::OpenTransaction { partition: partition.clone(), offset }
-        });
+        let is_missing = |topic: &&TopicName| {
+            self.net
+                .topic(topic)
+                .is_some_and(|meta| meta.partitions.is_empty())
+        };
+        let of_topic = self
+            .topics
+            .keys()
+            .find(is_missing)
+            .cloned()
+            .map(ConsumerNotice::NoTopic);
+        let of_leader = self
+            .fetcher
+            .without_leader(&self.net)
+            .cloned()
+            .map(ConsumerNotice::NoLeader);
+        let of_transaction = self
+            .fetcher
+            .behind_transaction()
+            .map(|(partition, offset)| ConsumerNotice::OpenTransaction {
+                partition: partition.clone(),
+                offset,
+            });
 
         // A missing topic or leader explains these errors better.
         let is_explained = of_topic.is_some() || of_leader.is_some();
-        let of_fetch =
-            self.fetcher.retrying(now).map(|(tp, error)| ConsumerNotice::FetchFails(tp.clone(), error));
+        let of_fetch = self
+            .fetcher
+            .retrying(now)
+            .map(|(tp, error)| ConsumerNotice::FetchFails(tp.clone(), error));
         let of_commit = self.commits.retrying().map(ConsumerNotice::CommitFails);
         let errors = [of_fetch, of_commit].into_iter().filter(|_| !is_explained);
 
-        [of_group, of_topic, of_leader, of_transaction].into_iter().chain(errors).flatten().collect()
+        [of_group, of_topic, of_leader, of_transaction]
+            .into_iter()
+            .chain(errors)
+            .flatten()
+            .collect()
     }
 }

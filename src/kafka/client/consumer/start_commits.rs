@@ -45,12 +45,23 @@ impl StartCommits {
 
     /// Adds the start of a partition for which the group is known to have no offset.
     pub fn store(&mut self, tp: TopicPartition, offset: i64) {
-        self.starts.insert(tp, Start { offset, state: State::Due, refusals: 0 });
+        self.starts.insert(
+            tp,
+            Start {
+                offset,
+                state: State::Due,
+                refusals: 0,
+            },
+        );
     }
 
     /// Adds a start that is committed only if the group has no offset for the partition.
     pub fn offer(&mut self, tp: TopicPartition, offset: i64) {
-        self.starts.entry(tp).or_insert(Start { offset, state: State::Unchecked, refusals: 0 });
+        self.starts.entry(tp).or_insert(Start {
+            offset,
+            state: State::Unchecked,
+            refusals: 0,
+        });
     }
 
     pub fn remove(&mut self, tp: &TopicPartition) {
@@ -63,13 +74,18 @@ impl StartCommits {
 
     /// True if an OffsetFetch has to precede a commit that is due.
     pub fn need_check(&self, now: Instant) -> bool {
-        self.next_deadline(now).is_none() && self.starts.values().any(|start| start.state != State::Due)
+        self.next_deadline(now).is_none()
+            && self.starts.values().any(|start| start.state != State::Due)
     }
 
     /// Returns the partitions for the next OffsetFetch.
     pub fn begin_check(&mut self) -> Vec<TopicPartition> {
         let mut asked = Vec::new();
-        for (tp, start) in self.starts.iter_mut().filter(|(_, start)| start.state != State::Due) {
+        for (tp, start) in self
+            .starts
+            .iter_mut()
+            .filter(|(_, start)| start.state != State::Due)
+        {
             start.state = State::Checking;
             asked.push(tp.clone());
         }
@@ -78,7 +94,11 @@ impl StartCommits {
 
     /// The OffsetFetch is answered, and the partitions that have an offset are removed.
     pub fn end_check(&mut self) {
-        for start in self.starts.values_mut().filter(|start| start.state == State::Checking) {
+        for start in self
+            .starts
+            .values_mut()
+            .filter(|start| start.state == State::Checking)
+        {
             start.state = State::Due;
         }
     }
@@ -86,13 +106,18 @@ impl StartCommits {
     /// The starts to commit now.
     pub fn due(&self, now: Instant) -> impl Iterator<Item = (&TopicPartition, i64)> {
         let may_try = self.next_deadline(now).is_none();
-        let due = self.starts.iter().filter(move |(_, start)| may_try && start.state == State::Due);
+        let due = self
+            .starts
+            .iter()
+            .filter(move |(_, start)| may_try && start.state == State::Due);
         due.map(|(tp, start)| (tp, start.offset))
     }
 
     /// The coordinator doesn't know this partition.
     pub fn refused(&mut self, tp: &TopicPartition) {
-        let Some(start) = self.starts.get_mut(tp) else { return };
+        let Some(start) = self.starts.get_mut(tp) else {
+            return;
+        };
         start.refusals += 1;
         if start.refusals >= REFUSALS_MAX {
             self.remove(tp);

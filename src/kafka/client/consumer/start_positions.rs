@@ -63,8 +63,13 @@ impl StartPositions {
 
     /// An offset or `LATEST`, for a topic that is not read from its beginning.
     fn choose(&self, tp: &TopicPartition, cause: Unlocated) -> i64 {
-        let is_of_use = |start: &i64| !matches!(cause, Unlocated::OutOfRange(lost) if *start <= lost);
-        self.chosen.get(tp).copied().filter(is_of_use).unwrap_or(LATEST)
+        let is_of_use =
+            |start: &i64| !matches!(cause, Unlocated::OutOfRange(lost) if *start <= lost);
+        self.chosen
+            .get(tp)
+            .copied()
+            .filter(is_of_use)
+            .unwrap_or(LATEST)
     }
 }
 
@@ -72,9 +77,18 @@ impl Consumer {
     /// Compares the subscribed topics with new metadata.
     pub(super) fn follow_topics(&mut self, now: Instant) {
         for topic in Vec::from_iter(self.topics.keys().cloned()) {
-            let Some(meta) = self.net.topic(&topic) else { continue };
-            let current = SeenTopic { id: meta.id, partitions: meta.partitions.len() as i32 };
-            let seen = self.start_positions.topics.entry(topic.clone()).or_insert(current.clone());
+            let Some(meta) = self.net.topic(&topic) else {
+                continue;
+            };
+            let current = SeenTopic {
+                id: meta.id,
+                partitions: meta.partitions.len() as i32,
+            };
+            let seen = self
+                .start_positions
+                .topics
+                .entry(topic.clone())
+                .or_insert(current.clone());
             // A topic that is missing for the moment has not changed.
             if current.partitions == 0 {
                 continue;
@@ -83,7 +97,10 @@ impl Consumer {
             let is_recreated = !seen.id.is_nil() && !current.id.is_nil() && seen.id != current.id;
             let earlier_count = seen.partitions;
             let first_new = if is_recreated { 0 } else { earlier_count };
-            *seen = SeenTopic { id: current.id, partitions: first_new.max(current.partitions) };
+            *seen = SeenTopic {
+                id: current.id,
+                partitions: first_new.max(current.partitions),
+            };
 
             self.commits.follow_topic(&topic, current.id);
             if is_recreated {
@@ -100,7 +117,9 @@ impl Consumer {
 
     /// Positions and progress belong to the deleted topic, and nothing of the new one was read yet.
     fn forget_old_topic(&mut self, now: Instant, topic: &TopicName) {
-        self.start_positions.chosen.retain(|tp, _| tp.topic != *topic);
+        self.start_positions
+            .chosen
+            .retain(|tp, _| tp.topic != *topic);
         self.commits.starts.retain(&|tp| tp.topic != *topic);
 
         for tp in self.commits.partitions_of(topic) {
@@ -138,7 +157,11 @@ impl Consumer {
             Unlocated::Sought(_) => self.commits.moved(&tp, Some(offset)),
             Unlocated::OutOfRange(from) => {
                 self.commits.moved(&tp, Some(offset));
-                self.notices.push(ConsumerNotice::OffsetReset { partition: tp.clone(), from, to: offset });
+                self.notices.push(ConsumerNotice::OffsetReset {
+                    partition: tp.clone(),
+                    from,
+                    to: offset,
+                });
                 // The host looks for notices after each poll, and should report skipped records at once.
                 if offset > from {
                     self.deliveries.end_poll(&mut self.out);
@@ -158,7 +181,10 @@ impl Consumer {
 
     /// Commits the starts of partitions that another member may get, unless the host has committed something.
     pub(super) fn hand_over_starts(&mut self, partitions: &[TopicPartition]) {
-        for tp in partitions.iter().filter(|tp| self.topics.get(&tp.topic) == Some(&false)) {
+        for tp in partitions
+            .iter()
+            .filter(|tp| self.topics.get(&tp.topic) == Some(&false))
+        {
             if let Some(start) = self.start_positions.chosen.get(tp) {
                 self.commits.starts.offer(tp.clone(), *start);
             }
@@ -176,26 +202,32 @@ impl Consumer {
             self.net.refresh_at_once(now);
         }
         let metadata_version = self.net.metadata_version() + u64::from(starts_at_end);
-        self.last_check = Some(LastCheck { metadata_version, until: now + LAST_CHECK_WAIT });
+        self.last_check = Some(LastCheck {
+            metadata_version,
+            until: now + LAST_CHECK_WAIT,
+        });
     }
 
     pub(super) fn is_last_check_pending(&self, now: Instant) -> bool {
         self.last_check.is_some_and(|check| {
             now < check.until
-                && (self.net.metadata_version() < check.metadata_version || self.fetcher.is_seeking())
+                && (self.net.metadata_version() < check.metadata_version
+                    || self.fetcher.is_seeking())
         })
     }
 
     /// Answers the call of `await_starts`.
     pub(super) fn answer_if_started(&mut self, now: Instant) {
         let is_assigned = self.group.as_ref().is_some_and(|group| group.is_assigned);
-        let is_located =
-            is_assigned && self.commits.known && self.fetcher.located() == self.fetcher.partitions().len();
+        let is_located = is_assigned
+            && self.commits.known
+            && self.fetcher.located() == self.fetcher.partitions().len();
         let has_started = (is_located && self.commits.starts.is_empty()) || self.group.is_none();
         let has_ended = self.crashed || self.closing.is_some() || self.closed;
 
-        if let Some((call, _)) =
-            self.awaits_starts.take_if(|(_, until)| has_started || has_ended || *until <= now)
+        if let Some((call, _)) = self
+            .awaits_starts
+            .take_if(|(_, until)| has_started || has_ended || *until <= now)
         {
             self.out.reply(call, Ok(ConsumerReply::Done));
         }

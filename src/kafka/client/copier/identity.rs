@@ -7,7 +7,9 @@ use tabmq_protocol::batch::sequence_after;
 use tabmq_protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
-use tabmq_protocol::messages::{self, AddOffsetsToTxnRequest, TransactionalId, TxnOffsetCommitRequest};
+use tabmq_protocol::messages::{
+    self, AddOffsetsToTxnRequest, TransactionalId, TxnOffsetCommitRequest,
+};
 use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes};
 
 use super::super::coordinator::{Coordinator, KeyType, Turn};
@@ -101,7 +103,9 @@ impl Identity {
     pub fn set_writes(&mut self, writes: Writes) {
         self.uses_transactions = matches!(writes, Writes::InTransactions(_));
         match writes {
-            Writes::InTransactions(timeout) => self.transaction_timeout_ms = timeout.as_millis() as i32,
+            Writes::InTransactions(timeout) => {
+                self.transaction_timeout_ms = timeout.as_millis() as i32
+            }
             Writes::AtBaseOffsets => self.numbers_by_offset = true,
             Writes::InOwnEpoch => {}
         }
@@ -109,7 +113,9 @@ impl Identity {
 
     /// The transactional id, if batches belong to a transaction.
     pub fn transaction(&self) -> Option<&TransactionalId> {
-        self.transactional_id.as_ref().filter(|_| self.uses_transactions)
+        self.transactional_id
+            .as_ref()
+            .filter(|_| self.uses_transactions)
     }
 
     /// The producer id, epoch and sequence number of a partition's next batch.
@@ -121,7 +127,11 @@ impl Identity {
     ) -> (ProducerId, ProducerEpoch, i32) {
         if self.numbers_by_offset {
             // Sequence numbers wrap to 0.
-            return (ProducerId(self.id), ProducerEpoch(0), (base_offset.0 & i64::from(i32::MAX)) as i32);
+            return (
+                ProducerId(self.id),
+                ProducerEpoch(0),
+                (base_offset.0 & i64::from(i32::MAX)) as i32,
+            );
         }
         let next = self.sequences.entry(place.clone()).or_default();
         let sequence = std::mem::replace(next, sequence_after(*next, records));
@@ -131,7 +141,9 @@ impl Identity {
     /// Names the transactional id in an error that denies it.
     pub fn name_in(&self, error: ClientError) -> ClientError {
         match &self.coordinator {
-            Some(coordinator) if error.code() == Some(ErrorCode::TransactionalIdAuthorizationFailed) => {
+            Some(coordinator)
+                if error.code() == Some(ErrorCode::TransactionalIdAuthorizationFailed) =>
+            {
                 coordinator.name_in(error)
             }
             _ => error,
@@ -159,14 +171,28 @@ impl Identity {
     pub fn end(&mut self, commit: bool) {
         if std::mem::take(&mut self.is_open) {
             self.added = SortedSet::new();
-            (self.phase, self.asked) = (Phase::Ending { commit, is_decided: false }, None);
+            (self.phase, self.asked) = (
+                Phase::Ending {
+                    commit,
+                    is_decided: false,
+                },
+                None,
+            );
         }
     }
 
     /// Begins to commit offsets of a group, and then the transaction. There must be a `producer`.
     pub fn commit_with(&mut self, group: String, topic: &TopicName, offsets: &[(i32, Offset)]) {
-        if self.group_coordinator.as_ref().is_none_or(|known| known.group_id().as_str() != group) {
-            self.group_coordinator = Some(Coordinator::new(KeyType::Group, group, self.request_timeout));
+        if self
+            .group_coordinator
+            .as_ref()
+            .is_none_or(|known| known.group_id().as_str() != group)
+        {
+            self.group_coordinator = Some(Coordinator::new(
+                KeyType::Group,
+                group,
+                self.request_timeout,
+            ));
         }
         let partitions = offsets.iter().map(|(partition, offset)| {
             TxnOffsetCommitRequestPartition::default()
@@ -177,13 +203,21 @@ impl Identity {
         self.offsets = vec![topic.with_partitions(partitions.collect())];
         self.is_open = true;
         let is_classic = self.protocol == TransactionProtocol::Classic;
-        self.phase = if is_classic { Phase::AddingGroup } else { Phase::SendingOffsets };
+        self.phase = if is_classic {
+            Phase::AddingGroup
+        } else {
+            Phase::SendingOffsets
+        };
     }
 
     /// The coordinator that gets the request of this phase.
     fn addressee(&mut self) -> Option<&mut Coordinator> {
-        if self.phase == Phase::SendingOffsets { &mut self.group_coordinator } else { &mut self.coordinator }
-            .as_mut()
+        if self.phase == Phase::SendingOffsets {
+            &mut self.group_coordinator
+        } else {
+            &mut self.coordinator
+        }
+        .as_mut()
     }
 
     /// Sends the request that is due.
@@ -192,8 +226,16 @@ impl Identity {
             return;
         }
         let transactional_id = self.transactional_id.clone();
-        let writer = Writer { transactional_id, producer_id: self.id, epoch: self.epoch };
-        let group = self.group_coordinator.as_ref().map(Coordinator::group_id).unwrap_or_default();
+        let writer = Writer {
+            transactional_id,
+            producer_id: self.id,
+            epoch: self.epoch,
+        };
+        let group = self
+            .group_coordinator
+            .as_ref()
+            .map(Coordinator::group_id)
+            .unwrap_or_default();
         let body = match &self.phase {
             Phase::Ready => return,
             Phase::New => writer.init(self.transaction_timeout_ms),
@@ -219,7 +261,12 @@ impl Identity {
             None => Some(net.send_to_any(now, body, version_max, timeout)),
             Some(coordinator) => {
                 coordinator.find(now, net);
-                Turn { now, net, coordinator }.ask(Lane::Meta, body, version_max, timeout)
+                Turn {
+                    now,
+                    net,
+                    coordinator,
+                }
+                .ask(Lane::Meta, body, version_max, timeout)
             }
         };
     }
@@ -233,7 +280,10 @@ impl Identity {
         result: Result<Response, NetError>,
     ) -> Option<ClientError> {
         if self.asked.take_if(|asked| *asked == tag).is_none() {
-            let mut coordinators = self.coordinator.iter_mut().chain(&mut self.group_coordinator);
+            let mut coordinators = self
+                .coordinator
+                .iter_mut()
+                .chain(&mut self.group_coordinator);
             return coordinators
                 .find(|coordinator| coordinator.finds(tag))?
                 .on_response(now, net, tag, result);
@@ -256,9 +306,19 @@ impl Identity {
             (None, Phase::SendingOffsets) => self.end(true),
             (None, Phase::Ending { .. }) if self.protocol == TransactionProtocol::Classic => {
                 // A `Commit` need not wait for the marker, and so works with brokers that can't bump an epoch.
-                self.phase = if self.offsets.is_empty() { Phase::New } else { Phase::Ready };
+                self.phase = if self.offsets.is_empty() {
+                    Phase::New
+                } else {
+                    Phase::Ready
+                };
             }
-            (None, Phase::Ending { is_decided: is_decided @ false, .. }) => *is_decided = true,
+            (
+                None,
+                Phase::Ending {
+                    is_decided: is_decided @ false,
+                    ..
+                },
+            ) => *is_decided = true,
             (None, _) => {
                 (self.phase, self.id, self.epoch) = (Phase::Ready, id, epoch);
                 self.sequences.clear();
@@ -268,7 +328,11 @@ impl Identity {
             }
             (Some(ErrorCode::ConcurrentTransactions), _) => {
                 let at = self.backoff.failed(now, Pace::REQUEST, net.salt());
-                self.ask_at = if at > now + RETRY { at } else { now + MARKER_PAUSE };
+                self.ask_at = if at > now + RETRY {
+                    at
+                } else {
+                    now + MARKER_PAUSE
+                };
             }
             (Some(ErrorCode::InvalidTransactionTimeout), _) if self.transaction_timeout_ms > 1 => {
                 self.transaction_timeout_ms /= 2
@@ -280,7 +344,9 @@ impl Identity {
             (Some(_), _) => {
                 let coordinators = self.group_coordinator.iter().chain(&self.coordinator);
                 let failure = failure_of(net, tag.api, &result)?;
-                return Some(coordinators.fold(failure, |failure, coordinator| coordinator.name_in(failure)));
+                return Some(
+                    coordinators.fold(failure, |failure, coordinator| coordinator.name_in(failure)),
+                );
             }
         }
         None
@@ -288,7 +354,11 @@ impl Identity {
 
     /// When `act` has something to do, while there is no `producer`.
     pub fn next_deadline(&self) -> Option<Instant> {
-        match if self.phase == Phase::SendingOffsets { &self.group_coordinator } else { &self.coordinator } {
+        match if self.phase == Phase::SendingOffsets {
+            &self.group_coordinator
+        } else {
+            &self.coordinator
+        } {
             _ if self.asked.is_some() => None,
             Some(coordinator) if !coordinator.is_known() => coordinator.next_deadline(),
             _ => Some(self.ask_at),

@@ -18,7 +18,11 @@ pub struct Copier(BatchClient);
 
 impl Copier {
     /// A copier whose calls fail when they make no progress for `patience`.
-    pub fn new(options: ClientOptions, patience: Duration, transactional_id: Option<String>) -> Self {
+    pub fn new(
+        options: ClientOptions,
+        patience: Duration,
+        transactional_id: Option<String>,
+    ) -> Self {
         Self(BatchClient::new(options, patience, transactional_id))
     }
 }
@@ -44,7 +48,13 @@ impl Client for Copier {
     }
 
     fn poll_output(&mut self) -> ClientOutput<CopierReply, ()> {
-        let basic = |reply| if let BatchReply::Basic(reply) = reply { reply } else { CopierReply::Done };
+        let basic = |reply| {
+            if let BatchReply::Basic(reply) = reply {
+                reply
+            } else {
+                CopierReply::Done
+            }
+        };
         match self.0.poll_output() {
             ClientOutput::Reply(id, result) => ClientOutput::Reply(id, result.map(basic)),
             ClientOutput::Net(output) => ClientOutput::Net(output),

@@ -43,15 +43,21 @@ impl Polls {
                 net.refresh_soon(now);
                 continue;
             };
-            let asked = FetchPartition::default().with_partition(partition).with_fetch_offset(offset.0);
-            by_leader.entry(leader).or_default().push(asked.with_partition_max_bytes(1));
+            let asked = FetchPartition::default()
+                .with_partition(partition)
+                .with_fetch_offset(offset.0);
+            by_leader
+                .entry(leader)
+                .or_default()
+                .push(asked.with_partition_max_bytes(1));
         }
         for (leader, partitions) in by_leader {
             if self.fetches.contains_key(&leader) {
                 continue;
             }
-            let topic =
-                FetchTopic::default().with_topic(wire_topic(topic.as_str())).with_partitions(partitions);
+            let topic = FetchTopic::default()
+                .with_topic(wire_topic(topic.as_str()))
+                .with_partitions(partitions);
             let body = FetchRequest::default()
                 .with_max_wait_ms(WAIT.as_millis() as i32)
                 .with_min_bytes(1)
@@ -60,8 +66,14 @@ impl Polls {
                 .with_session_epoch(-1)
                 .with_topics(vec![topic]);
             // On `Lane::Fetch`, reads would wait behind it.
-            let tag =
-                net.send(now, leader, Lane::Join, body.into(), FETCH_VERSION_MAX, request_timeout + WAIT);
+            let tag = net.send(
+                now,
+                leader,
+                Lane::Join,
+                body.into(),
+                FETCH_VERSION_MAX,
+                request_timeout + WAIT,
+            );
             self.fetches.insert(leader, tag);
         }
     }
@@ -74,7 +86,11 @@ impl Polls {
         tag: Tag,
         result: &Result<Response, NetError>,
     ) -> bool {
-        let Some(leader) = self.fetches.iter().find(|(_, asked)| **asked == tag).map(|(leader, _)| *leader)
+        let Some(leader) = self
+            .fetches
+            .iter()
+            .find(|(_, asked)| **asked == tag)
+            .map(|(leader, _)| *leader)
         else {
             return false;
         };
@@ -90,7 +106,11 @@ impl Polls {
 
     /// The calls to answer now.
     pub fn finished(&mut self, now: Instant) -> Vec<CallId> {
-        if self.ends_at <= now { self.end_all() } else { Vec::new() }
+        if self.ends_at <= now {
+            self.end_all()
+        } else {
+            Vec::new()
+        }
     }
 
     pub fn end_all(&mut self) -> Vec<CallId> {

@@ -37,7 +37,12 @@ impl FetchedBatch {
     /// The offset of its first record, and the one after its last.
     pub fn offsets(&self) -> (i64, i64) {
         let first = self.records.first().map_or(0, |record| record.offset.0);
-        (first, self.records.last().map_or(first, |record| record.offset.0 + 1))
+        (
+            first,
+            self.records
+                .last()
+                .map_or(first, |record| record.offset.0 + 1),
+        )
     }
 }
 
@@ -49,7 +54,8 @@ pub fn memory_bytes(records: &[Record]) -> usize {
 /// About how much memory a decoded record takes.
 pub(super) fn record_bytes(record: &Record) -> usize {
     let length = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
-    let of_header = |(name, value): &RecordHeader| size_of::<RecordHeader>() + name.len() + length(value);
+    let of_header =
+        |(name, value): &RecordHeader| size_of::<RecordHeader>() + name.len() + length(value);
 
     let headers: usize = record.headers.iter().map(of_header).sum();
     size_of::<Record>() + length(&record.key) + length(&record.value) + headers

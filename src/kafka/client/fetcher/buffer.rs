@@ -67,7 +67,12 @@ pub(super) struct Broken {
 
 impl Fetched {
     /// Finds the batches in the answer to a fetch at the offset `from`.
-    pub fn new(bytes: &Bytes, from: i64, aborted: Vec<AbortedTransaction>, high_watermark: i64) -> Self {
+    pub fn new(
+        bytes: &Bytes,
+        from: i64,
+        aborted: Vec<AbortedTransaction>,
+        high_watermark: i64,
+    ) -> Self {
         let mut aborted = Aborted::new(aborted);
         let mut fetched = Fetched {
             batches: VecDeque::new(),
@@ -110,7 +115,12 @@ impl Buffer {
 
     /// About how much memory it takes.
     pub fn bytes(&self) -> usize {
-        self.decoded.bytes + self.fetches.iter().map(|fetched| fetched.bytes).sum::<usize>()
+        self.decoded.bytes
+            + self
+                .fetches
+                .iter()
+                .map(|fetched| fetched.bytes)
+                .sum::<usize>()
     }
 
     /// The offset at which it begins. `None` if it is empty.
@@ -149,7 +159,12 @@ impl Buffer {
 
     /// Copies the first decoded records for the host. `None` if there are none.
     pub fn batch(&self, tp: &TopicPartition, limit: BatchLimit) -> Option<FetchedBatch> {
-        let Decoded { records, leader_epoch, high_watermark, .. } = &self.decoded;
+        let Decoded {
+            records,
+            leader_epoch,
+            high_watermark,
+            ..
+        } = &self.decoded;
         if records.is_empty() {
             return None;
         }
@@ -166,7 +181,10 @@ impl Buffer {
 
     /// Drops the records below `next`, which the host has finished. Returns their number.
     pub fn finish(&mut self, next: i64) -> usize {
-        let finished = self.decoded.records.partition_point(|record| record.offset.0 < next);
+        let finished = self
+            .decoded
+            .records
+            .partition_point(|record| record.offset.0 < next);
         self.decoded.records.drain(..finished);
         self.decoded.free_if_empty();
 
@@ -179,7 +197,10 @@ impl Buffer {
 
     /// Keeps only the first decoded records, up to `bytes_max` of memory. Returns the offset of what it has dropped.
     pub fn trim(&mut self, bytes_max: usize) -> Option<i64> {
-        let kept = self.decoded.count_within(BatchLimit { records: usize::MAX, bytes: bytes_max });
+        let kept = self.decoded.count_within(BatchLimit {
+            records: usize::MAX,
+            bytes: bytes_max,
+        });
         let dropped = self.decoded.records.get(kept).map(|record| record.offset.0);
         let dropped = dropped.or(self.fetches.front().map(|fetched| fetched.from));
 
@@ -195,17 +216,25 @@ impl Decoded {
         self.high_watermark = fetched.high_watermark;
 
         let mut filled = 0;
-        while let Some((header, batch)) =
-            fetched.batches.pop_front_if(|_| filled <= limit.bytes && self.records.len() < limit.records)
+        while let Some((header, batch)) = fetched
+            .batches
+            .pop_front_if(|_| filled <= limit.bytes && self.records.len() < limit.records)
         {
-            let records = decode_records(&batch).map_err(|error| Broken { offset: fetched.from, error })?;
+            let records = decode_records(&batch).map_err(|error| Broken {
+                offset: fetched.from,
+                error,
+            })?;
             let bytes = memory_bytes(&records);
             filled += bytes;
             // The fetch counts the batch itself.
             self.bytes += bytes.saturating_sub(batch.len());
 
             self.leader_epoch = header.partition_leader_epoch.0;
-            self.records.extend(records.into_iter().filter(|record| record.offset.0 >= fetched.from));
+            self.records.extend(
+                records
+                    .into_iter()
+                    .filter(|record| record.offset.0 >= fetched.from),
+            );
             fetched.from = fetched.from.max(header.next_offset().0);
         }
         Ok(())
@@ -218,7 +247,11 @@ impl Decoded {
             bytes += record_bytes(record);
             bytes <= limit.bytes
         };
-        self.records.iter().take(limit.records).take_while(fits).count()
+        self.records
+            .iter()
+            .take(limit.records)
+            .take_while(fits)
+            .count()
     }
 
     /// Copies the records' bytes, which would otherwise keep their whole fetch in memory.
@@ -226,10 +259,15 @@ impl Decoded {
         self.records.shrink_to_fit();
         self.bytes = self.records.iter().map(record_bytes).sum();
 
-        let mut copy = BytesMut::with_capacity(self.bytes - self.records.len() * size_of::<Record>());
+        let mut copy =
+            BytesMut::with_capacity(self.bytes - self.records.len() * size_of::<Record>());
         for record in &mut self.records {
             let headers = record.headers.iter_mut().map(|(_, value)| value);
-            for bytes in [&mut record.key, &mut record.value].into_iter().chain(headers).flatten() {
+            for bytes in [&mut record.key, &mut record.value]
+                .into_iter()
+                .chain(headers)
+                .flatten()
+            {
                 copy.extend_from_slice(bytes);
                 *bytes = copy.split().freeze();
             }
@@ -250,7 +288,10 @@ mod tests {
     use tabmq_protocol::batch::set_base_offset;
     use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 
-    const ALL: BatchLimit = BatchLimit { records: usize::MAX, bytes: usize::MAX };
+    const ALL: BatchLimit = BatchLimit {
+        records: usize::MAX,
+        bytes: usize::MAX,
+    };
 
     /// The offsets 1 to 7 in batches of two records. The batch at `broken` has a wrong checksum.
     fn buffer(broken: Option<i64>) -> Buffer {
@@ -272,7 +313,13 @@ mod tests {
     }
 
     fn first_batch(buffer: &Buffer, records: usize) -> Option<FetchedBatch> {
-        buffer.batch(&TopicPartition::new("t", 0), BatchLimit { records, bytes: usize::MAX })
+        buffer.batch(
+            &TopicPartition::new("t", 0),
+            BatchLimit {
+                records,
+                bytes: usize::MAX,
+            },
+        )
     }
 
     #[test]

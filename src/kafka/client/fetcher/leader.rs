@@ -52,11 +52,20 @@ impl Leader {
         options: &FetchOptions,
         room: usize,
     ) -> Tag {
-        let wait = if self.left_out.is_empty() { options.wait } else { SHORT_WAIT.min(options.wait) };
-        let max_bytes = options.max_bytes.min(room.clamp(1, i32::MAX as usize) as i32);
+        let wait = if self.left_out.is_empty() {
+            options.wait
+        } else {
+            SHORT_WAIT.min(options.wait)
+        };
+        let max_bytes = options
+            .max_bytes
+            .min(room.clamp(1, i32::MAX as usize) as i32);
         // A response that can't be large enough would always take the whole wait.
-        let min_bytes =
-            if max_bytes < options.max_bytes { options.min_bytes.min(max_bytes) } else { options.min_bytes };
+        let min_bytes = if max_bytes < options.max_bytes {
+            options.min_bytes.min(max_bytes)
+        } else {
+            options.min_bytes
+        };
 
         // The broker fills a response in the order of the request. It rotates that order only within a session.
         let mut request = self.session.request();
@@ -73,7 +82,10 @@ impl Leader {
                 .with_current_leader_epoch(from.leader_epoch)
                 .with_fetch_offset(from.offset)
                 .with_partition_max_bytes(options.partition_bytes);
-            match topics.last_mut().filter(|topic| topic.topic.as_str() == tp.topic.as_str()) {
+            match topics
+                .last_mut()
+                .filter(|topic| topic.topic.as_str() == tp.topic.as_str())
+            {
                 Some(topic) => topic.partitions.push(asked),
                 None => {
                     let topic = FetchTopic::default().with_topic(wire_topic(tp.topic.as_str()));
@@ -87,7 +99,9 @@ impl Leader {
             forgotten.entry(tp.topic).or_default().push(tp.partition.0);
         }
         let forgotten = forgotten.into_iter().map(|(topic, partitions)| {
-            ForgottenTopic::default().with_topic(wire_topic(topic.as_str())).with_partitions(partitions)
+            ForgottenTopic::default()
+                .with_topic(wire_topic(topic.as_str()))
+                .with_partitions(partitions)
         });
 
         let body = FetchRequest::default()
@@ -100,6 +114,13 @@ impl Leader {
             .with_topics(topics)
             .with_forgotten_topics_data(forgotten.collect());
         let timeout = wait + options.request_timeout.min(Duration::from_secs(5));
-        net.send(now, id, Lane::Fetch, body.into(), FETCH_VERSION_MAX, timeout)
+        net.send(
+            now,
+            id,
+            Lane::Fetch,
+            body.into(),
+            FETCH_VERSION_MAX,
+            timeout,
+        )
     }
 }

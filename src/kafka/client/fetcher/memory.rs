@@ -33,7 +33,11 @@ impl Fetcher {
     /// How many bytes the next fetch from each leader may bring. `None` while the buffers are full.
     pub(super) fn room_for_fetch(&self) -> Option<usize> {
         let free = self.bound().saturating_sub(self.positions.buffered_bytes());
-        let leaders = self.leaders.values().filter(|leader| !leader.session.is_empty()).count();
+        let leaders = self
+            .leaders
+            .values()
+            .filter(|leader| !leader.session.is_empty())
+            .count();
         // For a moment, a response is in memory twice.
         (free > 0).then_some(free / 2 / leaders.max(1))
     }
@@ -48,7 +52,11 @@ impl Fetcher {
     /// Makes room for a fetch that has waited too long. Call it only while the host asks for records: a host that is busy
     /// would not use them.
     pub fn make_room(&mut self, now: Instant) {
-        if self.starved_since.take_if(|since| *since + TRIM_AFTER <= now).is_some() {
+        if self
+            .starved_since
+            .take_if(|since| *since + TRIM_AFTER <= now)
+            .is_some()
+        {
             self.trim_below(now, self.share(1));
         }
     }
@@ -62,11 +70,24 @@ impl Fetcher {
         while self.positions.buffered_bytes() >= bytes {
             let share = self.share(self.positions.count_with_records());
             // The partition whose next turn is furthest away loses least.
-            let large = self.positions.with_records().filter(|(_, position)| position.buffer.bytes() > share);
-            let furthest = large.max_by_key(|(tp, position)| (self.pauses.contains(tp), position.served));
-            let Some(tp) = furthest.map(|(tp, _)| tp.clone()) else { return };
+            let large = self
+                .positions
+                .with_records()
+                .filter(|(_, position)| position.buffer.bytes() > share);
+            let furthest =
+                large.max_by_key(|(tp, position)| (self.pauses.contains(tp), position.served));
+            let Some(tp) = furthest.map(|(tp, _)| tp.clone()) else {
+                return;
+            };
 
-            self.decode(now, &tp, BatchLimit { records: usize::MAX, bytes: share });
+            self.decode(
+                now,
+                &tp,
+                BatchLimit {
+                    records: usize::MAX,
+                    bytes: share,
+                },
+            );
             let version = self.next_version();
             self.positions.change(&tp, |position| {
                 if let Some(dropped) = position.buffer.trim(share) {

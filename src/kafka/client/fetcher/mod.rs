@@ -92,7 +92,10 @@ impl Fetcher {
 
     /// Reads this partition no more, and forgets what was fetched of it.
     pub fn remove(&mut self, tp: &TopicPartition) {
-        let leader = self.positions.remove(tp).and_then(|position| position.leader);
+        let leader = self
+            .positions
+            .remove(tp)
+            .and_then(|position| position.leader);
         self.withdraw(tp, leader);
     }
 
@@ -135,7 +138,9 @@ impl Fetcher {
             true => self.pauses.pause(topic, partitions),
             false => self.pauses.resume(topic, partitions),
         }
-        let named = partitions.iter().map(|partition| TopicPartition::new(topic.clone(), *partition));
+        let named = partitions
+            .iter()
+            .map(|partition| TopicPartition::new(topic.clone(), *partition));
         self.positions.unplanned.extend(named);
         if partitions.is_empty() {
             self.metadata = None;
@@ -150,10 +155,17 @@ impl Fetcher {
     /// A partition that exists and is not paused, but has no leader that answers.
     pub fn without_leader(&self, net: &Net) -> Option<&TopicPartition> {
         self.partitions().find(|tp| {
-            let exists =
-                net.topic(&tp.topic).is_some_and(|meta| meta.partitions.contains_key(&tp.partition.0));
-            let is_silent = |id| self.leaders.get(&id).is_some_and(|leader| leader.has_failed);
-            exists && !self.pauses.contains(tp) && net.leader(&tp.topic, tp.partition.0).is_none_or(is_silent)
+            let exists = net
+                .topic(&tp.topic)
+                .is_some_and(|meta| meta.partitions.contains_key(&tp.partition.0));
+            let is_silent = |id| {
+                self.leaders
+                    .get(&id)
+                    .is_some_and(|leader| leader.has_failed)
+            };
+            exists
+                && !self.pauses.contains(tp)
+                && net.leader(&tp.topic, tp.partition.0).is_none_or(is_silent)
         })
     }
 
@@ -176,15 +188,17 @@ impl Fetcher {
     /// A partition whose next records are behind an open transaction, with the offset at which that begins.
     pub fn behind_transaction(&self) -> Option<(&TopicPartition, i64)> {
         self.positions.all().iter().find_map(|(tp, position)| {
-            let waits =
-                position.is_behind_transaction && position.buffer.is_empty() && !self.pauses.contains(tp);
+            let waits = position.is_behind_transaction
+                && position.buffer.is_empty()
+                && !self.pauses.contains(tp);
             Some((tp, position.fetch_at.filter(|_| waits)?))
         })
     }
 
     /// Looks up the offsets of partitions that have none.
     pub fn look_up_starts(&mut self, now: Instant, net: &mut Net, choose: ChooseStart<'_>) {
-        self.starts.look_up(now, net, &mut self.positions, choose, &self.options);
+        self.starts
+            .look_up(now, net, &mut self.positions, choose, &self.options);
     }
 
     /// The next `look_up_starts` looks for partitions without an offset.
@@ -200,7 +214,8 @@ impl Fetcher {
         tag: Tag,
         result: Result<Response, NetError>,
     ) -> Result<(), ClientError> {
-        self.starts.on_response(now, net, &mut self.positions, tag, result)
+        self.starts
+            .on_response(now, net, &mut self.positions, tag, result)
     }
 
     /// Takes the results of the lookups.
@@ -225,7 +240,10 @@ impl Fetcher {
     /// Moves the position of a partition to an offset, `LATEST` or `EARLIEST`. False if the partition is not read.
     pub fn seek(&mut self, now: Instant, tp: &TopicPartition, offset: i64) -> bool {
         let version = self.next_version();
-        let is_read = self.positions.change(tp, |position| position.seek(offset, version)).is_some();
+        let is_read = self
+            .positions
+            .change(tp, |position| position.seek(offset, version))
+            .is_some();
         if is_read && offset < 0 {
             self.starts.due_at = Some(now);
         }
@@ -267,11 +285,23 @@ impl Fetcher {
         let bytes = self.share(demand.concurrency.min(self.positions.all().len()));
         loop {
             let is_ready = |tp: &&TopicPartition| !self.pauses.contains(tp) && is_free(tp);
-            let tp = self.positions.with_records().map(|(tp, _)| tp).find(is_ready)?.clone();
+            let tp = self
+                .positions
+                .with_records()
+                .map(|(tp, _)| tp)
+                .find(is_ready)?
+                .clone();
 
             let finished = self.positions.all().get(&tp)?.finished;
-            let paced = if demand.is_paced { PACED_RECORDS_MIN.max(2 * finished) } else { usize::MAX };
-            let limit = BatchLimit { records: demand.records_max.min(paced), bytes };
+            let paced = if demand.is_paced {
+                PACED_RECORDS_MIN.max(2 * finished)
+            } else {
+                usize::MAX
+            };
+            let limit = BatchLimit {
+                records: demand.records_max.min(paced),
+                bytes,
+            };
 
             self.decode(now, &tp, limit);
             self.last_served += 1;
@@ -294,7 +324,8 @@ impl Fetcher {
             if let Err(Broken { offset, error }) = position.buffer.decode(limit) {
                 position.refetch_from(offset, version);
                 position.not_before = Some(now + UNREADABLE_PAUSE);
-                self.failures.push(unreadable(&error).at(tp.topic.as_str(), Some(tp.partition.0)));
+                self.failures
+                    .push(unreadable(&error).at(tp.topic.as_str(), Some(tp.partition.0)));
             }
         });
     }
@@ -320,10 +351,15 @@ impl Fetcher {
         }
 
         self.starved_since = self.is_starved().then(|| self.starved_since.unwrap_or(now));
-        let Some(room) = self.room_for_fetch() else { return };
+        let Some(room) = self.room_for_fetch() else {
+            return;
+        };
         for (id, leader) in &mut self.leaders {
             if leader.wants_to_fetch() {
-                leader.fetching = Some((leader.send(now, net, *id, &self.options, room), self.last_version));
+                leader.fetching = Some((
+                    leader.send(now, net, *id, &self.options, room),
+                    self.last_version,
+                ));
             }
         }
     }
@@ -337,9 +373,13 @@ impl Fetcher {
         });
         self.withdraw(tp, before.flatten());
 
-        let Some(position) = self.positions.all().get(tp) else { return true };
+        let Some(position) = self.positions.all().get(tp) else {
+            return true;
+        };
         let waits = position.not_before.is_some();
-        let Some(offset) = position.fetch_at else { return !waits };
+        let Some(offset) = position.fetch_at else {
+            return !waits;
+        };
         let Some(id) = id else {
             net.refresh_soon(now);
             return false;
@@ -354,20 +394,34 @@ impl Fetcher {
             leader.left_out.insert(tp.clone());
         } else {
             let leader_epoch = net.leader_epoch(&tp.topic, tp.partition.0);
-            leader.session.set(tp.clone(), FetchFrom { offset, leader_epoch });
+            leader.session.set(
+                tp.clone(),
+                FetchFrom {
+                    offset,
+                    leader_epoch,
+                },
+            );
         }
         !waits
     }
 
     /// Takes the response to a fetch.
-    pub fn on_fetched(&mut self, now: Instant, net: &mut Net, tag: Tag, result: Result<Response, NetError>) {
+    pub fn on_fetched(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        result: Result<Response, NetError>,
+    ) {
         let mut leaders = self.leaders.iter_mut();
         let asked = leaders.find_map(|(id, leader)| {
             let (_, version) = leader.fetching.take_if(|(own, _)| *own == tag)?;
             leader.has_failed = result.is_err();
             Some((*id, &mut leader.session, version))
         });
-        let Some((id, session, version)) = asked else { return };
+        let Some((id, session, version)) = asked else {
+            return;
+        };
 
         let body = match result {
             Ok(Response::Fetch(body)) if body.error_code == 0 => {
@@ -381,23 +435,34 @@ impl Fetcher {
                     _ => None,
                 });
                 let refusal = code.filter(|error| !error.is_retriable());
-                let fatal =
-                    refusal.map(|error| ClientError::protocol(error, None).to(tag.api)).or(unsupported);
-                let pause = if fatal.is_some() { UNREADABLE_PAUSE } else { 2 * RETRY };
+                let fatal = refusal
+                    .map(|error| ClientError::protocol(error, None).to(tag.api))
+                    .or(unsupported);
+                let pause = if fatal.is_some() {
+                    UNREADABLE_PAUSE
+                } else {
+                    2 * RETRY
+                };
                 // If the broker has dropped the session, the next fetch opens a new one.
                 if !matches!(
                     code,
                     Some(ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch)
                 ) {
                     net.refresh(now);
-                    let asked = self.positions.all().keys().filter(|tp| session.sent(tp).is_some());
+                    let asked = self
+                        .positions
+                        .all()
+                        .keys()
+                        .filter(|tp| session.sent(tp).is_some());
                     for tp in Vec::from_iter(asked.cloned()) {
                         self.positions.change(&tp, |position| {
                             position.not_before = Some(now + pause);
-                            position.last_error =
-                                code.filter(|error| error.is_retriable()).map(|error| (error, now));
+                            position.last_error = code
+                                .filter(|error| error.is_retriable())
+                                .map(|error| (error, now));
                         });
-                        let at = |error: ClientError| error.at(tp.topic.as_str(), Some(tp.partition.0));
+                        let at =
+                            |error: ClientError| error.at(tp.topic.as_str(), Some(tp.partition.0));
                         self.failures.extend(fatal.clone().map(at));
                     }
                 }
@@ -408,14 +473,21 @@ impl Fetcher {
 
         // One partition's records would keep the whole response in memory, so each gets a copy.
         let partitions = body.responses.iter().flat_map(|topic| &topic.partitions);
-        let is_shared =
-            partitions.filter_map(|data| data.records.as_ref()).filter(|bytes| !bytes.is_empty()).count() > 1;
+        let is_shared = partitions
+            .filter_map(|data| data.records.as_ref())
+            .filter(|bytes| !bytes.is_empty())
+            .count()
+            > 1;
 
         for topic in body.responses {
             let name = TopicName::from(topic.topic.as_str());
             for mut data in topic.partitions {
                 let tp = TopicPartition::new(name.clone(), data.partition_index);
-                if self.leaders.get(&id).is_none_or(|leader| leader.session.sent(&tp).is_none()) {
+                if self
+                    .leaders
+                    .get(&id)
+                    .is_none_or(|leader| leader.session.sent(&tp).is_none())
+                {
                     continue;
                 }
                 if is_shared {
@@ -423,10 +495,12 @@ impl Fetcher {
                 }
                 self.positions.change(&tp, |position| {
                     if position.version <= version
-                        && let Err(error) = take_in(now, net, &mut self.starts, position, data, &self.options)
+                        && let Err(error) =
+                            take_in(now, net, &mut self.starts, position, data, &self.options)
                     {
                         position.not_before = Some(now + UNREADABLE_PAUSE);
-                        self.failures.push(error.at(tp.topic.as_str(), Some(tp.partition.0)));
+                        self.failures
+                            .push(error.at(tp.topic.as_str(), Some(tp.partition.0)));
                     }
                 });
             }
@@ -437,7 +511,11 @@ impl Fetcher {
     /// metadata, whose arrival starts the next turn.
     pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let trim_at = self.starved_since.map(|since| since + TRIM_AFTER);
-        let due = [self.starts.due_at, trim_at].into_iter().flatten().filter(|at| *at > now).min();
+        let due = [self.starts.due_at, trim_at]
+            .into_iter()
+            .flatten()
+            .filter(|at| *at > now)
+            .min();
         earliest(self.positions.next_deadline(now), due)
     }
 }
@@ -451,7 +529,9 @@ fn take_in(
     data: PartitionData,
     options: &FetchOptions,
 ) -> Result<(), ClientError> {
-    let Some(from) = position.fetch_at else { return Ok(()) };
+    let Some(from) = position.fetch_at else {
+        return Ok(());
+    };
     position.last_error = None;
     match ErrorCode::try_from_code(data.error_code) {
         None => {}
@@ -486,14 +566,18 @@ fn take_in(
     let aborted = data.aborted_transactions.unwrap_or_default();
     let records = data.records.unwrap_or_default();
     // After a reset that has kept the topic, tabmq's brokers answer a fetch below the log's start without an error.
-    let from = if records.is_empty() { from.max(data.log_start_offset) } else { from };
+    let from = if records.is_empty() {
+        from.max(data.log_start_offset)
+    } else {
+        from
+    };
     let mut fetched = Fetched::new(&records, from, aborted, data.high_watermark);
     let error = fetched.error.take();
 
     position.fetch_at = Some(fetched.end);
     position.is_rereading = false;
-    position.is_behind_transaction =
-        options.read_committed && (data.last_stable_offset..data.high_watermark).contains(&fetched.end);
+    position.is_behind_transaction = options.read_committed
+        && (data.last_stable_offset..data.high_watermark).contains(&fetched.end);
     position.buffer.push(fetched);
     error.map_or(Ok(()), |error| Err(unreadable(&error)))
 }

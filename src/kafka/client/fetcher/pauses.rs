@@ -45,7 +45,8 @@ impl Pauses {
 
     /// True while the partition is paused.
     pub fn contains(&self, tp: &TopicPartition) -> bool {
-        self.partitions.contains(tp) || (self.topics.contains(&tp.topic) && !self.resumed.contains(tp))
+        self.partitions.contains(tp)
+            || (self.topics.contains(&tp.topic) && !self.resumed.contains(tp))
     }
 }
 
@@ -58,7 +59,9 @@ mod tests {
         let topic = TopicName::from("t");
         let mut pauses = Pauses::default();
         let paused = |pauses: &Pauses| {
-            (0..3).filter(|p| pauses.contains(&TopicPartition::new("t", *p))).collect::<Vec<i32>>()
+            (0..3)
+                .filter(|p| pauses.contains(&TopicPartition::new("t", *p)))
+                .collect::<Vec<i32>>()
         };
         pauses.pause(&topic, &[1]);
         assert_eq!(paused(&pauses), [1]);
@@ -73,6 +76,10 @@ mod tests {
         pauses.resume(&topic, &[]);
         assert!(paused(&pauses).is_empty());
         pauses.pause(&topic, &[]);
-        assert_eq!(paused(&pauses), [0, 1, 2], "what was resumed of an earlier pause is forgotten");
+        assert_eq!(
+            paused(&pauses),
+            [0, 1, 2],
+            "what was resumed of an earlier pause is forgotten"
+        );
     }
 }

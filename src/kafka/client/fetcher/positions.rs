@@ -27,7 +27,9 @@ impl Positions {
 
     /// Those that have records for the host. The one whose last turn is longest ago comes first.
     pub fn with_records(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
-        self.with_records.iter().filter_map(|(_, tp)| self.all.get_key_value(tp))
+        self.with_records
+            .iter()
+            .filter_map(|(_, tp)| self.all.get_key_value(tp))
     }
 
     /// How many have records for the host.
@@ -41,7 +43,9 @@ impl Positions {
 
     /// Those of which it is not known where to read.
     pub fn without_offset(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
-        self.without_offset.iter().filter_map(|tp| self.all.get_key_value(tp))
+        self.without_offset
+            .iter()
+            .filter_map(|tp| self.all.get_key_value(tp))
     }
 
     /// How many have an offset to read from.
@@ -51,13 +55,22 @@ impl Positions {
 
     /// When the first pause after an error ends.
     pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
-        let pauses = self.unplanned.iter().filter_map(|tp| self.all.get(tp)?.not_before);
+        let pauses = self
+            .unplanned
+            .iter()
+            .filter_map(|tp| self.all.get(tp)?.not_before);
         pauses.filter(|at| *at > now).min()
     }
 
     /// Adds a partition that is not read yet.
     pub fn add(&mut self, tp: TopicPartition, version: u64) {
-        self.all.insert(tp.clone(), Position { version, ..Position::default() });
+        self.all.insert(
+            tp.clone(),
+            Position {
+                version,
+                ..Position::default()
+            },
+        );
         self.change(&tp, |_| ());
     }
 
@@ -69,7 +82,11 @@ impl Positions {
     }
 
     /// `None` if the partition is not read.
-    pub fn change<T>(&mut self, tp: &TopicPartition, change: impl FnOnce(&mut Position) -> T) -> Option<T> {
+    pub fn change<T>(
+        &mut self,
+        tp: &TopicPartition,
+        change: impl FnOnce(&mut Position) -> T,
+    ) -> Option<T> {
         let position = self.all.get_mut(tp)?;
         let before = position.indexed();
         let result = change(position);
@@ -78,7 +95,9 @@ impl Positions {
     }
 
     fn index(&mut self, tp: &TopicPartition, before: Indexed) {
-        let Some(position) = self.all.get(tp) else { return };
+        let Some(position) = self.all.get(tp) else {
+            return;
+        };
         let after = position.indexed();
 
         self.buffered_bytes = self.buffered_bytes - before.bytes + after.bytes;
@@ -86,7 +105,8 @@ impl Positions {
             if let Some(served) = before.served {
                 self.with_records.remove(&(served, tp.clone()));
             }
-            self.with_records.extend(after.served.map(|served| (served, tp.clone())));
+            self.with_records
+                .extend(after.served.map(|served| (served, tp.clone())));
         }
 
         self.unplanned.insert(tp.clone());
@@ -165,6 +185,9 @@ impl Position {
     }
 
     fn indexed(&self) -> Indexed {
-        Indexed { bytes: self.buffer.bytes(), served: (!self.buffer.is_empty()).then_some(self.served) }
+        Indexed {
+            bytes: self.buffer.bytes(),
+            served: (!self.buffer.is_empty()).then_some(self.served),
+        }
     }
 }

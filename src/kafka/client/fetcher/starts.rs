@@ -61,7 +61,11 @@ impl OffsetLookups {
         choose: ChooseStart<'_>,
         options: &FetchOptions,
     ) {
-        if self.lacked_topic_in.take_if(|version| *version != net.metadata_version()).is_some() {
+        if self
+            .lacked_topic_in
+            .take_if(|version| *version != net.metadata_version())
+            .is_some()
+        {
             self.due_at = Some(now);
         }
         if self.due_at.is_none_or(|at| at > now) || net.metadata_version() < self.metadata_needed {
@@ -74,10 +78,9 @@ impl OffsetLookups {
         let mut asked = SortedMap::new();
         asked.extend(self.asked.values().flatten().cloned());
         for (tp, position) in positions.without_offset() {
-            if asked
-                .get(tp)
-                .is_some_and(|version| *version == position.version || mutated(Mutation::StaleLookupStalls))
-            {
+            if asked.get(tp).is_some_and(|version| {
+                *version == position.version || mutated(Mutation::StaleLookupStalls)
+            }) {
                 continue;
             }
             let start = match position.unlocated {
@@ -86,7 +89,12 @@ impl OffsetLookups {
             };
             match net.leader(&tp.topic, tp.partition.0) {
                 _ if start >= 0 => known.push((tp.clone(), start)),
-                Some(leader) => plans.entry(leader).or_default().push((tp.clone(), position.version, start)),
+                Some(leader) => {
+                    plans
+                        .entry(leader)
+                        .or_default()
+                        .push((tp.clone(), position.version, start))
+                }
                 None => {
                     if net.topic(&tp.topic).is_none() {
                         self.lacked_topic_in = Some(net.metadata_version());
@@ -110,7 +118,9 @@ impl OffsetLookups {
                 topics.entry(tp.topic.clone()).or_default().push(asked);
             }
             let topics = topics.into_iter().map(|(topic, partitions)| {
-                ListOffsetsTopic::default().with_name(wire_topic(topic.as_str())).with_partitions(partitions)
+                ListOffsetsTopic::default()
+                    .with_name(wire_topic(topic.as_str()))
+                    .with_partitions(partitions)
             });
             let body = ListOffsetsRequest::default()
                 .with_replica_id(messages::BrokerId(-1))
@@ -124,7 +134,12 @@ impl OffsetLookups {
                 LIST_OFFSETS_VERSION_MAX,
                 options.request_timeout,
             );
-            self.asked.insert(tag, plan.into_iter().map(|(tp, version, _)| (tp, version)).collect());
+            self.asked.insert(
+                tag,
+                plan.into_iter()
+                    .map(|(tp, version, _)| (tp, version))
+                    .collect(),
+            );
         }
     }
 
@@ -159,7 +174,10 @@ impl OffsetLookups {
         }
 
         for (tp, version) in asked {
-            let position = positions.all().get(&tp).filter(|position| position.version == version);
+            let position = positions
+                .all()
+                .get(&tp)
+                .filter(|position| position.version == version);
             let Some(position) = position else { continue };
             match found.get(&tp) {
                 Some(&offset) if position.fetch_at.is_none() => self.locate(positions, tp, offset),
@@ -178,6 +196,7 @@ impl OffsetLookups {
             position.fetch_at = Some(offset);
             position.unlocated
         });
-        self.located.extend(cause.map(|cause| Located { tp, offset, cause }));
+        self.located
+            .extend(cause.map(|cause| Located { tp, offset, cause }));
     }
 }

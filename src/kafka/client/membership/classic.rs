@@ -21,7 +21,9 @@ use bytes::Bytes;
 
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{Generation, TopicName};
-use tabmq_protocol::consumer_protocol::{decode_assignment, encode_owning_subscription, encode_subscription};
+use tabmq_protocol::consumer_protocol::{
+    decode_assignment, encode_owning_subscription, encode_subscription,
+};
 use tabmq_protocol::messages::join_group_request::JoinGroupRequestProtocol;
 use tabmq_protocol::messages::leave_group_request::MemberIdentity;
 use tabmq_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
@@ -131,20 +133,32 @@ impl Membership for Classic {
             match result {
                 // The group removes the member when its session ends.
                 _ if fatal.is_some() => self.left = true,
-                Ok(Response::LeaveGroup(body)) if !is_elsewhere(body.error_code) => self.left = true,
+                Ok(Response::LeaveGroup(body)) if !is_elsewhere(body.error_code) => {
+                    self.left = true
+                }
                 _ => turn.coordinator.lost(turn.now),
             }
-        } else if let Some(error) = fatal.filter(|_| [self.asking, self.heartbeat].contains(&Some(tag))) {
+        } else if let Some(error) =
+            fatal.filter(|_| [self.asking, self.heartbeat].contains(&Some(tag)))
+        {
             self.refused(error);
         } else if self.asking.take_if(|asking| *asking == tag).is_some() {
             match result {
                 Ok(Response::JoinGroup(body)) => self.on_joined(turn, body),
                 Ok(Response::SyncGroup(body)) => {
-                    self.on_synced(turn, ErrorCode::try_from_code(body.error_code), &body.assignment);
+                    self.on_synced(
+                        turn,
+                        ErrorCode::try_from_code(body.error_code),
+                        &body.assignment,
+                    );
                 }
                 _ => self.join_again(turn, ErrorCode::NotCoordinator),
             }
-        } else if self.heartbeat.take_if(|heartbeat| *heartbeat == tag).is_some() {
+        } else if self
+            .heartbeat
+            .take_if(|heartbeat| *heartbeat == tag)
+            .is_some()
+        {
             match result {
                 Ok(Response::Heartbeat(body)) => {
                     self.on_heartbeat(turn, ErrorCode::try_from_code(body.error_code));
@@ -155,7 +169,10 @@ impl Membership for Classic {
     }
 
     fn on_error(&mut self, now: Instant, error: ErrorCode) {
-        let joins = matches!(self.phase, Phase::Joining | Phase::Assigning(_) | Phase::Syncing);
+        let joins = matches!(
+            self.phase,
+            Phase::Joining | Phase::Assigning(_) | Phase::Syncing
+        );
         match error {
             // The rebalance has overtaken a commit. JoinGroup or SyncGroup will tell whether the member is still in.
             ErrorCode::IllegalGeneration | ErrorCode::RebalanceInProgress
@@ -172,7 +189,12 @@ impl Membership for Classic {
         }
     }
 
-    fn assign(&mut self, turn: &mut Turn<'_>, generation: Generation, assignments: Vec<(String, Bytes)>) {
+    fn assign(
+        &mut self,
+        turn: &mut Turn<'_>,
+        generation: Generation,
+        assignments: Vec<(String, Bytes)>,
+    ) {
         // Unless another rebalance has begun.
         if self.member.generation == Some(generation) && matches!(self.phase, Phase::Assigning(_)) {
             self.sync(turn, assignments);
@@ -212,9 +234,12 @@ impl Membership for Classic {
     fn next_deadline(&self, now: Instant, connected: bool) -> Option<Instant> {
         let phase = match &self.phase {
             // An input from the coordinator or the host starts the next turn.
-            Phase::Waiting { join_at, force_at, .. } => {
-                [*join_at, *force_at].into_iter().filter(|at| *at > now).min()
-            }
+            Phase::Waiting {
+                join_at, force_at, ..
+            } => [*join_at, *force_at]
+                .into_iter()
+                .filter(|at| *at > now)
+                .min(),
             Phase::Stable => self.heard_at.map(|at| at + self.options.session_timeout),
             _ => None,
         };
@@ -251,20 +276,27 @@ impl Classic {
     }
 
     fn is_cooperative(&self) -> bool {
-        matches!(self.options.assignors[..], [Strategy::Own(Assignor::CooperativeSticky)])
+        matches!(
+            self.options.assignors[..],
+            [Strategy::Own(Assignor::CooperativeSticky)]
+        )
     }
 
     /// Joins again, after a change of the subscription or when the group rebalances.
     fn rejoin(&mut self, now: Instant) {
         match self.phase {
             Phase::Waiting { .. } => return,
-            Phase::Stable if !self.is_cooperative() => {
-                self.events.push_back(Event::Revoked(self.assignment.clone()))
-            }
+            Phase::Stable if !self.is_cooperative() => self
+                .events
+                .push_back(Event::Revoked(self.assignment.clone())),
             _ => {}
         }
         let force_at = now + self.options.rebalance_timeout;
-        self.phase = Phase::Waiting { join_at: now, force_at, for_host: false };
+        self.phase = Phase::Waiting {
+            join_at: now,
+            force_at,
+            for_host: false,
+        };
         self.asking = None;
     }
 
@@ -298,7 +330,8 @@ impl Classic {
             // The coordinator has removed a member that it did not hear for a session timeout.
             self.heard_at = None;
             self.lost(turn.now, ErrorCode::IllegalGeneration);
-        } else if host.overdue && self.member.generation.is_some() && (stable || self.is_waiting()) {
+        } else if host.overdue && self.member.generation.is_some() && (stable || self.is_waiting())
+        {
             // The host's handler takes too long, so this member leaves and others take over. As in Java's client
             // (KIP-62), it joins again only when the handler is done: a member that joined at once would hold
             // partitions that it does not read.
@@ -314,8 +347,16 @@ impl Classic {
     }
 
     fn join_if_due(&mut self, turn: &mut Turn<'_>, host: HostState) {
-        let Phase::Waiting { join_at, force_at, for_host } = &mut self.phase else { return };
-        let ready = *join_at <= turn.now && turn.coordinator.is_known() && !host.closing && !host.overdue;
+        let Phase::Waiting {
+            join_at,
+            force_at,
+            for_host,
+        } = &mut self.phase
+        else {
+            return;
+        };
+        let ready =
+            *join_at <= turn.now && turn.coordinator.is_known() && !host.closing && !host.overdue;
         *for_host = ready && host.unfinished && *force_at > turn.now;
         if !ready || *for_host {
             return;
@@ -355,7 +396,10 @@ impl Classic {
                 self.member.generation = Some(Generation(body.generation_id));
                 self.leader_id = body.leader.to_string();
                 self.has_peers = !leads || body.members.len() > 1;
-                self.assignor = body.protocol_name.map(|name| name.to_string()).unwrap_or_default();
+                self.assignor = body
+                    .protocol_name
+                    .map(|name| name.to_string())
+                    .unwrap_or_default();
                 self.heard_at = Some(turn.now);
                 self.skips_assignment = body.skip_assignment;
                 if leads {
@@ -369,10 +413,16 @@ impl Classic {
                     self.sync(turn, Vec::new());
                 }
             }
-            Some(error @ ErrorCode::UnknownMemberId) if !self.kept.is_empty() => self.lost(turn.now, error),
+            Some(error @ ErrorCode::UnknownMemberId) if !self.kept.is_empty() => {
+                self.lost(turn.now, error)
+            }
             Some(error @ (ErrorCode::MemberIdRequired | ErrorCode::UnknownMemberId)) => {
                 let required = error == ErrorCode::MemberIdRequired;
-                self.member.id = if required { body.member_id.to_string() } else { String::new() };
+                self.member.id = if required {
+                    body.member_id.to_string()
+                } else {
+                    String::new()
+                };
                 self.wait_until(turn.now, turn.now);
             }
             Some(error) => self.join_again(turn, error),
@@ -381,12 +431,20 @@ impl Classic {
 
     /// Joins at `join_at`, whatever the host still does.
     fn wait_until(&mut self, now: Instant, join_at: Instant) {
-        self.phase = Phase::Waiting { join_at, force_at: now, for_host: false };
+        self.phase = Phase::Waiting {
+            join_at,
+            force_at: now,
+            for_host: false,
+        };
     }
 
     /// Joins again after an error of JoinGroup or SyncGroup, unless it is fatal.
     fn join_again(&mut self, turn: &mut Turn<'_>, error: ErrorCode) {
-        let api = if matches!(self.phase, Phase::Syncing) { ApiKey::SyncGroup } else { ApiKey::JoinGroup };
+        let api = if matches!(self.phase, Phase::Syncing) {
+            ApiKey::SyncGroup
+        } else {
+            ApiKey::JoinGroup
+        };
         self.wait_until(turn.now, turn.now + RETRY);
         match error {
             ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable => {
@@ -396,7 +454,9 @@ impl Classic {
                 self.lost(turn.now, error)
             }
             ErrorCode::IllegalGeneration => self.member.generation = None,
-            ErrorCode::UnknownMemberId => (self.member.id, self.member.generation) = (String::new(), None),
+            ErrorCode::UnknownMemberId => {
+                (self.member.id, self.member.generation) = (String::new(), None)
+            }
             // SyncGroup's answer when the next rebalance has begun. The group waits for this member, so only a repeated
             // answer gets a pause.
             ErrorCode::RebalanceInProgress if !self.was_overtaken => {
@@ -410,18 +470,29 @@ impl Classic {
     }
 
     fn divide_if_leading(&mut self, turn: &mut Turn<'_>) {
-        let Phase::Assigning(division) = &mut self.phase else { return };
-        let Some(counts) = division.counts(turn.net) else { return };
+        let Phase::Assigning(division) = &mut self.phase else {
+            return;
+        };
+        let Some(counts) = division.counts(turn.net) else {
+            return;
+        };
         // Otherwise nobody would get the partitions of another member's topic that this leader may not describe.
-        let mut refusals = division.topics().filter_map(|topic| turn.net.topic_refusal(topic));
-        let denied = refusals.find(|error| error.code() == Some(ErrorCode::TopicAuthorizationFailed));
+        let mut refusals = division
+            .topics()
+            .filter_map(|topic| turn.net.topic_refusal(topic));
+        let denied =
+            refusals.find(|error| error.code() == Some(ErrorCode::TopicAuthorizationFailed));
         drop(refusals);
         if let Some(error) = denied {
             self.send_leave(turn);
             return self.refused(error);
         }
         let generation = self.member.generation.unwrap_or_default();
-        let chosen = self.options.assignors.iter().find(|strategy| strategy.name() == self.assignor);
+        let chosen = self
+            .options
+            .assignors
+            .iter()
+            .find(|strategy| strategy.name() == self.assignor);
         let assignments = match chosen {
             _ if self.skips_assignment => {
                 self.sole = division.sole(&self.member.id, &counts);
@@ -435,7 +506,12 @@ impl Classic {
                     return;
                 }
                 let (assignor, topics) = (self.assignor.clone(), counts.keys().cloned().collect());
-                self.events.push_back(Event::Assign { generation, assignor, members, topics });
+                self.events.push_back(Event::Assign {
+                    generation,
+                    assignor,
+                    members,
+                    topics,
+                });
                 None
             }
             None => Some(Vec::new()),
@@ -503,7 +579,10 @@ impl Classic {
         });
         if !revoked.is_empty() {
             for (topic, partitions) in &revoked {
-                self.assignment.entry(topic.clone()).or_default().extend(partitions);
+                self.assignment
+                    .entry(topic.clone())
+                    .or_default()
+                    .extend(partitions);
             }
             self.events.push_back(Event::Revoked(revoked));
             self.rejoin(turn.now);
@@ -511,8 +590,8 @@ impl Classic {
     }
 
     fn beat(&mut self, turn: &mut Turn<'_>) {
-        let alive =
-            matches!(self.phase, Phase::Stable | Phase::Waiting { .. }) && self.member.generation.is_some();
+        let alive = matches!(self.phase, Phase::Stable | Phase::Waiting { .. })
+            && self.member.generation.is_some();
         let due = self.heartbeat_at.is_some_and(|at| at <= turn.now);
         if !alive || !due || self.heartbeat.is_some() || !turn.coordinator.is_known() {
             return;
@@ -522,7 +601,10 @@ impl Classic {
             .with_generation_id(self.member.wire_generation())
             .with_member_id(self.member.wire_id())
             .with_group_instance_id(self.member.instance_id.clone());
-        let timeout = self.options.session_timeout.min(self.options.request_timeout);
+        let timeout = self
+            .options
+            .session_timeout
+            .min(self.options.request_timeout);
         self.heartbeat = turn.ask(Lane::Group, body, HEARTBEAT_VERSION_MAX, timeout);
         self.heartbeat_at = Some(turn.now + self.options.heartbeat_interval);
     }
@@ -564,7 +646,11 @@ impl Classic {
 fn is_elsewhere(code: i16) -> bool {
     let error = ErrorCode::try_from_code(code);
     error.is_some_and(|error| {
-        [ErrorCode::NotCoordinator, ErrorCode::CoordinatorNotAvailable, ErrorCode::CoordinatorLoadInProgress]
-            .contains(&error)
+        [
+            ErrorCode::NotCoordinator,
+            ErrorCode::CoordinatorNotAvailable,
+            ErrorCode::CoordinatorLoadInProgress,
+        ]
+        .contains(&error)
     })
 }

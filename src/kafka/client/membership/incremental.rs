@@ -135,7 +135,9 @@ impl Membership for Incremental {
     }
 
     fn check_metadata(&mut self, turn: &Turn<'_>) {
-        if std::mem::replace(&mut self.seen_metadata, turn.net.metadata_version()) == self.seen_metadata {
+        if std::mem::replace(&mut self.seen_metadata, turn.net.metadata_version())
+            == self.seen_metadata
+        {
             return;
         }
 
@@ -149,7 +151,12 @@ impl Membership for Incremental {
 
     fn on_response(&mut self, turn: &mut Turn<'_>, tag: Tag, result: Result<Response, NetError>) {
         let leaves = self.leaving.take_if(|leaving| *leaving == tag).is_some();
-        if !leaves && self.heartbeat.take_if(|heartbeat| *heartbeat == tag).is_none() {
+        if !leaves
+            && self
+                .heartbeat
+                .take_if(|heartbeat| *heartbeat == tag)
+                .is_none()
+        {
             return;
         }
         let body = match result {
@@ -157,7 +164,10 @@ impl Membership for Incremental {
             Ok(Response::ShareGroupHeartbeat(body)) => of_consumer_group(body),
             Err(NetError::Unsupported(api)) => {
                 let why = turn.net.why_unsupported(api);
-                return self.refused(ClientError::protocol(ErrorCode::UnsupportedVersion, Some(&why)));
+                return self.refused(ClientError::protocol(
+                    ErrorCode::UnsupportedVersion,
+                    Some(&why),
+                ));
             }
             _ => return self.try_again(turn, ErrorCode::NotCoordinator),
         };
@@ -183,11 +193,17 @@ impl Membership for Incremental {
                 | ErrorCode::GroupIdNotFound),
             ) => self.lost(turn.now, error),
             Some(error) => {
-                let mut failure = ClientError::protocol(error, body.error_message.as_deref()).to(tag.api);
+                let mut failure =
+                    ClientError::protocol(error, body.error_message.as_deref()).to(tag.api);
                 // The response does not say which topic was denied.
                 if error == ErrorCode::TopicAuthorizationFailed {
-                    let denied = self.topics.iter().find(|topic| turn.net.topic_refusal(topic).is_some());
-                    if let Some(topic) = denied.or(self.topics.first().filter(|_| self.topics.len() == 1)) {
+                    let denied = self
+                        .topics
+                        .iter()
+                        .find(|topic| turn.net.topic_refusal(topic).is_some());
+                    if let Some(topic) =
+                        denied.or(self.topics.first().filter(|_| self.topics.len() == 1))
+                    {
                         failure = failure.at(topic.as_str(), None);
                     }
                 }
@@ -241,7 +257,10 @@ impl Membership for Incremental {
             _ => None,
         };
         let beats = self.heartbeat.is_none() && connected && !matches!(self.phase, Phase::Out);
-        earliest(phase.filter(|at| *at > now), self.heartbeat_at.filter(|at| beats && *at > now))
+        earliest(
+            phase.filter(|at| *at > now),
+            self.heartbeat_at.filter(|at| beats && *at > now),
+        )
     }
 }
 
@@ -255,7 +274,10 @@ impl Incremental {
             assignor,
             topics: Vec::new(),
             phase: Phase::Out,
-            member: Member { id, ..Member::default() },
+            member: Member {
+                id,
+                ..Member::default()
+            },
             assigned: Assignment::new(),
             unnamed: None,
             heartbeat: None,
@@ -273,7 +295,10 @@ impl Incremental {
 
     /// A member of a share group that has not joined yet. `id`: as for `new`.
     pub fn sharing(options: MemberOptions, id: String) -> Self {
-        Self { shares: true, ..Self::new(options, id, None) }
+        Self {
+            shares: true,
+            ..Self::new(options, id, None)
+        }
     }
 
     /// The partitions that the host reads.
@@ -283,7 +308,10 @@ impl Incremental {
 
     /// Sends a heartbeat with this member epoch.
     fn send(&mut self, turn: &mut Turn<'_>, epoch: i32) -> Option<Tag> {
-        let timeout = self.options.session_timeout.min(self.options.request_timeout);
+        let timeout = self
+            .options
+            .session_timeout
+            .min(self.options.request_timeout);
         if self.shares {
             let tells_all = epoch != LEAVES && (std::mem::take(&mut self.tells_all) || epoch == 0);
             let topics = self.topics.iter().map(|topic| wire_topic(topic.as_str()));
@@ -313,10 +341,17 @@ impl Incremental {
                     .with_server_assignor(self.assignor.clone().map(StrBytes::from_string));
             }
             if std::mem::take(&mut self.tells_partitions) || tells_all {
-                let topics = self.assigned.iter().filter(|(_, partitions)| !partitions.is_empty());
+                let topics = self
+                    .assigned
+                    .iter()
+                    .filter(|(_, partitions)| !partitions.is_empty());
                 let topics = topics.filter_map(|(topic, partitions)| {
                     let id = turn.net.topic(topic)?.id;
-                    Some(TopicPartitions::default().with_topic_id(id).with_partitions(partitions.clone()))
+                    Some(
+                        TopicPartitions::default()
+                            .with_topic_id(id)
+                            .with_partitions(partitions.clone()),
+                    )
                 });
                 body = body.with_topic_partitions(Some(topics.collect()));
             }
@@ -335,9 +370,14 @@ impl Incremental {
         self.member.generation = generation;
         if let Some(assignment) = body.assignment {
             let topics = assignment.topic_partitions.into_iter();
-            self.unnamed = Some(topics.map(|topic| (topic.topic_id, topic.partitions)).collect());
+            self.unnamed = Some(
+                topics
+                    .map(|topic| (topic.topic_id, topic.partitions))
+                    .collect(),
+            );
             self.name_assignment(turn);
-        } else if is_new && self.unnamed.is_none() && !matches!(self.phase, Phase::Revoking { .. }) {
+        } else if is_new && self.unnamed.is_none() && !matches!(self.phase, Phase::Revoking { .. })
+        {
             // The same partitions in another epoch.
             let same = self.assigned.clone();
             self.take_over(same);
@@ -350,8 +390,11 @@ impl Incremental {
     /// Follows the latest assignment: its revocations at once, and the rest when the names of all its topics are known.
     fn name_assignment(&mut self, turn: &mut Turn<'_>) {
         let Some(unnamed) = &self.unnamed else { return };
-        let name =
-            |id: Uuid| self.topics.iter().find(|name| turn.net.topic(name).is_some_and(|meta| meta.id == id));
+        let name = |id: Uuid| {
+            self.topics
+                .iter()
+                .find(|name| turn.net.topic(name).is_some_and(|meta| meta.id == id))
+        };
         let next: Assignment = unnamed
             .iter()
             .filter_map(|(id, partitions)| Some((name(*id)?.clone(), partitions.clone())))
@@ -378,7 +421,11 @@ impl Incremental {
             }
             _ => turn.now + self.options.rebalance_timeout,
         };
-        self.phase = Phase::Revoking { kept: without(self.read(), &revoked), next, force_at };
+        self.phase = Phase::Revoking {
+            kept: without(self.read(), &revoked),
+            next,
+            force_at,
+        };
         if !revoked.is_empty() {
             self.events.push_back(Event::Revoked(revoked));
         }
@@ -387,7 +434,11 @@ impl Incremental {
     /// The partitions that are assigned and not revoked. If the coordinator takes a revocation back, the host has stopped
     /// reading the partition all the same, and must get it anew.
     fn read(&self) -> &Assignment {
-        if let Phase::Revoking { kept, .. } = &self.phase { kept } else { &self.assigned }
+        if let Phase::Revoking { kept, .. } = &self.phase {
+            kept
+        } else {
+            &self.assigned
+        }
     }
 
     /// From now on the host reads these partitions.
@@ -434,7 +485,9 @@ fn of_consumer_group(body: ShareGroupHeartbeatResponse) -> ConsumerGroupHeartbea
     use consumer_group_heartbeat_response::{Assignment, TopicPartitions};
     let assignment = body.assignment.map(|assignment| {
         let topics = assignment.topic_partitions.into_iter().map(|topic| {
-            TopicPartitions::default().with_topic_id(topic.topic_id).with_partitions(topic.partitions)
+            TopicPartitions::default()
+                .with_topic_id(topic.topic_id)
+                .with_partitions(topic.partitions)
         });
         Assignment::default().with_topic_partitions(topics.collect())
     });

@@ -26,12 +26,20 @@ pub(super) struct Division {
 impl Division {
     /// For the members that JoinGroup names.
     pub fn new(members: Vec<JoinGroupResponseMember>) -> Self {
-        let members = members.into_iter().map(|member| (member.member_id.to_string(), member.metadata));
+        let members = members
+            .into_iter()
+            .map(|member| (member.member_id.to_string(), member.metadata));
         let metadata: Vec<(String, Bytes)> = members.collect();
-        let subscriptions = metadata
-            .iter()
-            .map(|(member, metadata)| (member.clone(), decode_subscription(metadata).unwrap_or_default()));
-        Self { subscriptions: subscriptions.collect(), metadata }
+        let subscriptions = metadata.iter().map(|(member, metadata)| {
+            (
+                member.clone(),
+                decode_subscription(metadata).unwrap_or_default(),
+            )
+        });
+        Self {
+            subscriptions: subscriptions.collect(),
+            metadata,
+        }
     }
 
     /// The topics that any member is subscribed to.
@@ -41,22 +49,37 @@ impl Division {
 
     /// The number of partitions of each topic; `None` until the metadata of all topics is known.
     pub fn counts(&self, net: &Net) -> Option<Counts> {
-        let count = |topic: &TopicName| Some((topic.clone(), net.topic(topic)?.partitions.len() as i32));
+        let count =
+            |topic: &TopicName| Some((topic.clone(), net.topic(topic)?.partitions.len() as i32));
         self.topics().map(count).collect()
     }
 
     /// All partitions of the topics to which only this member is subscribed.
     pub fn sole(&self, member: &str, counts: &Counts) -> Assignment {
-        let others = || self.subscriptions.iter().filter(|(id, _)| id.as_str() != member);
-        let sole = counts.iter().filter(|(topic, _)| others().all(|(_, topics)| !topics.contains(topic)));
-        sole.map(|(topic, count)| (topic.clone(), (0..*count).collect())).collect()
+        let others = || {
+            self.subscriptions
+                .iter()
+                .filter(|(id, _)| id.as_str() != member)
+        };
+        let sole = counts
+            .iter()
+            .filter(|(topic, _)| others().all(|(_, topics)| !topics.contains(topic)));
+        sole.map(|(topic, count)| (topic.clone(), (0..*count).collect()))
+            .collect()
     }
 
     /// Each member's assignment, encoded.
     pub fn assign(&self, assignor: Assignor, counts: &Counts) -> Vec<(String, Bytes)> {
-        let owned = self.metadata.iter().map(|(member, metadata)| (member.clone(), decode_owned(metadata)));
-        let assignments = assignor.assign(&self.subscriptions, counts, &owned.collect()).into_iter();
-        assignments.map(|(member, assignment)| (member, encode_assignment(&assignment))).collect()
+        let owned = self
+            .metadata
+            .iter()
+            .map(|(member, metadata)| (member.clone(), decode_owned(metadata)));
+        let assignments = assignor
+            .assign(&self.subscriptions, counts, &owned.collect())
+            .into_iter();
+        assignments
+            .map(|(member, assignment)| (member, encode_assignment(&assignment)))
+            .collect()
     }
 }
 
@@ -69,11 +92,14 @@ impl LastCounts {
     pub fn set(&mut self, generation: Generation, mut counts: Counts) {
         // If this leader has already sent an assignment for this generation and the response was lost, that assignment may
         // be in force.
-        if let Some((_, earlier)) =
-            self.0.take_if(|(of, _)| *of == generation && !mutated(Mutation::LastAssignmentCounts))
+        if let Some((_, earlier)) = self
+            .0
+            .take_if(|(of, _)| *of == generation && !mutated(Mutation::LastAssignmentCounts))
         {
             for (topic, count) in &mut counts {
-                *count = earlier.get(topic).map_or(*count, |earlier| (*count).min(*earlier));
+                *count = earlier
+                    .get(topic)
+                    .map_or(*count, |earlier| (*count).min(*earlier));
             }
         }
         self.0 = Some((generation, counts));
@@ -86,8 +112,13 @@ impl LastCounts {
 
     /// True if a topic has more partitions by now.
     pub fn are_outgrown(&self, net: &Net) -> bool {
-        self.0.iter().flat_map(|(_, counts)| counts).any(|(topic, count)| {
-            net.topic(topic).is_some_and(|meta| meta.error.is_none() && meta.partitions.len() as i32 > *count)
-        })
+        self.0
+            .iter()
+            .flat_map(|(_, counts)| counts)
+            .any(|(topic, count)| {
+                net.topic(topic).is_some_and(|meta| {
+                    meta.error.is_none() && meta.partitions.len() as i32 > *count
+                })
+            })
     }
 }

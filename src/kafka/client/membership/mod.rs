@@ -133,7 +133,12 @@ pub trait Membership: dyn_clone::DynClone {
     /// Takes the coordinator's error to a commit of this member.
     fn on_error(&mut self, now: Instant, error: ErrorCode);
     /// Takes the answer to `Event::Assign`: each member's assignment, encoded as the assignor's members read it.
-    fn assign(&mut self, turn: &mut Turn<'_>, generation: Generation, assignments: Vec<(String, Bytes)>);
+    fn assign(
+        &mut self,
+        turn: &mut Turn<'_>,
+        generation: Generation,
+        assignments: Vec<(String, Bytes)>,
+    );
     /// Sends the next heartbeat now.
     fn heartbeat_now(&mut self, now: Instant);
     /// True while a rebalance waits until the host has finished.

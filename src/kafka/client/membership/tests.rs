@@ -5,7 +5,9 @@ use tabmq_protocol::consumer_protocol::{
     decode_assignment, decode_owned, encode_assignment, encode_subscription,
 };
 use tabmq_protocol::messages::join_group_response::JoinGroupResponseMember;
-use tabmq_protocol::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
+use tabmq_protocol::messages::metadata_response::{
+    MetadataResponsePartition, MetadataResponseTopic,
+};
 use tabmq_protocol::messages::{
     HeartbeatResponse, JoinGroupResponse, LeaveGroupResponse, MetadataResponse, SyncGroupResponse,
 };
@@ -58,32 +60,47 @@ impl Alone {
         };
         alone.topic_has(2);
         alone.find_coordinator();
-        alone.machine.subscribe(alone.now, vec![TopicName::from("orders")]);
+        alone
+            .machine
+            .subscribe(alone.now, vec![TopicName::from("orders")]);
         alone
     }
 
     /// The metadata says that the topic has so many partitions.
     fn topic_has(&mut self, partitions: i32) {
-        let partitions =
-            (0..partitions).map(|index| MetadataResponsePartition::default().with_partition_index(index));
+        let partitions = (0..partitions)
+            .map(|index| MetadataResponsePartition::default().with_partition_index(index));
         let topic = MetadataResponseTopic::default()
             .with_name(Some(wire_topic("orders")))
             .with_partitions(partitions.collect());
-        self.net.learn(self.now, MetadataResponse::default().with_topics(vec![topic]));
+        self.net.learn(
+            self.now,
+            MetadataResponse::default().with_topics(vec![topic]),
+        );
     }
 
     fn find_coordinator(&mut self) {
-        self.coordinator.found(&mut self.net, BrokerId(1), "broker", 9092);
+        self.coordinator
+            .found(&mut self.net, BrokerId(1), "broker", 9092);
     }
 
     fn turn(&mut self) -> (&mut dyn Membership, Turn<'_>) {
-        (&mut *self.machine, Turn { now: self.now, net: &mut self.net, coordinator: &mut self.coordinator })
+        (
+            &mut *self.machine,
+            Turn {
+                now: self.now,
+                net: &mut self.net,
+                coordinator: &mut self.coordinator,
+            },
+        )
     }
 
     /// The request that was sent since the last call, if there was one. Metadata is asked for at any time.
     fn asked(&mut self) -> Option<(Tag, Request)> {
         let unsent = self.net.take_unsent().into_iter();
-        let mut asked: Vec<(Tag, Request)> = unsent.filter(|(tag, _)| tag.api != ApiKey::Metadata).collect();
+        let mut asked: Vec<(Tag, Request)> = unsent
+            .filter(|(tag, _)| tag.api != ApiKey::Metadata)
+            .collect();
         assert!(asked.len() <= 1, "{asked:?}");
         asked.pop()
     }
@@ -125,7 +142,10 @@ impl Alone {
     /// The next heartbeat is answered with this error.
     fn heartbeat(&mut self, error: Option<ErrorCode>) -> Option<(Tag, Request)> {
         let beats = self.after(HEARTBEAT);
-        assert!(matches!(beats, Some((_, Request::Heartbeat(_)))), "{beats:?}");
+        assert!(
+            matches!(beats, Some((_, Request::Heartbeat(_)))),
+            "{beats:?}"
+        );
         let code = error.map_or(0, |error| error.code());
         self.answer(beats, HeartbeatResponse::default().with_error_code(code))
     }
@@ -135,7 +155,9 @@ fn joined(member: &str, leader: &str, generation: i32, members: &[&str]) -> Join
     let id = |id: &str| StrBytes::from_string(id.to_owned());
     let members = members.iter().map(|member| {
         let metadata = encode_subscription(&[TopicName::from("orders")]);
-        JoinGroupResponseMember::default().with_member_id(id(member)).with_metadata(metadata)
+        JoinGroupResponseMember::default()
+            .with_member_id(id(member))
+            .with_metadata(metadata)
     });
     JoinGroupResponse::default()
         .with_generation_id(generation)
@@ -167,10 +189,23 @@ fn the_leader_divides_the_partitions_and_each_member_is_told_its_own() {
     let joins = alone.after(Duration::ZERO);
     assert_eq!(joins_as(&joins), Some(""));
     let syncs = alone.answer(joins, joined("me", "me", 7, &["me", "other"]));
-    let Some((_, Request::SyncGroup(body))) = &syncs else { panic!("{syncs:?}") };
-    let divided = body.assignments.iter().map(|one| (one.member_id.as_str(), &one.assignment));
-    let divided: Vec<_> = divided.map(|(member, bytes)| (member, decode_assignment(bytes))).collect();
-    assert_eq!(divided, [("me", Some(partitions(&[0]))), ("other", Some(partitions(&[1])))]);
+    let Some((_, Request::SyncGroup(body))) = &syncs else {
+        panic!("{syncs:?}")
+    };
+    let divided = body
+        .assignments
+        .iter()
+        .map(|one| (one.member_id.as_str(), &one.assignment));
+    let divided: Vec<_> = divided
+        .map(|(member, bytes)| (member, decode_assignment(bytes)))
+        .collect();
+    assert_eq!(
+        divided,
+        [
+            ("me", Some(partitions(&[0]))),
+            ("other", Some(partitions(&[1])))
+        ]
+    );
     assert_eq!(alone.answer(syncs, synced(&[0])), None);
     let assigned = Event::Assigned {
         generation: Generation(7),
@@ -192,21 +227,37 @@ fn a_rebalance_waits_for_the_host_but_not_longer_than_the_group() {
         assert!(alone.machine.waits_for_host());
         alone.host.unfinished = !finishes;
         let joins = alone.after(if finishes { Duration::ZERO } else { REBALANCE });
-        assert_eq!(joins_as(&joins), Some("me"), "the host finishes: {finishes}");
+        assert_eq!(
+            joins_as(&joins),
+            Some("me"),
+            "the host finishes: {finishes}"
+        );
         assert!(!alone.machine.waits_for_host());
     }
 }
 
 #[test]
 fn a_removed_member_loses_its_partitions_and_joins_again_at_once() {
-    for (error, id) in [(ErrorCode::UnknownMemberId, ""), (ErrorCode::IllegalGeneration, "me")] {
+    for (error, id) in [
+        (ErrorCode::UnknownMemberId, ""),
+        (ErrorCode::IllegalGeneration, "me"),
+    ] {
         let mut alone = Alone::subscribed();
         alone.join();
         alone.host.unfinished = true;
         let joins = alone.heartbeat(Some(error));
         assert_eq!(joins_as(&joins), Some(id), "{error:?}");
         let mine = || partitions(&[0, 1]);
-        assert_eq!(alone.events(), [Event::Revoked(mine()), Event::Lost { partitions: mine(), error }]);
+        assert_eq!(
+            alone.events(),
+            [
+                Event::Revoked(mine()),
+                Event::Lost {
+                    partitions: mine(),
+                    error
+                }
+            ]
+        );
         assert_eq!(alone.machine.member().generation, None);
     }
 }
@@ -215,22 +266,41 @@ fn a_removed_member_loses_its_partitions_and_joins_again_at_once() {
 fn a_member_that_hears_nothing_for_a_session_has_lost_its_partitions() {
     let mut alone = Alone::subscribed();
     alone.join();
-    assert_eq!(alone.machine.next_deadline(alone.now, true), Some(alone.now + HEARTBEAT));
+    assert_eq!(
+        alone.machine.next_deadline(alone.now, true),
+        Some(alone.now + HEARTBEAT)
+    );
     let beats = alone.after(HEARTBEAT);
     assert!(matches!(beats, Some((_, Request::Heartbeat(_)))));
-    assert_eq!(alone.machine.next_deadline(alone.now, true), Some(alone.now + (SESSION - HEARTBEAT)));
+    assert_eq!(
+        alone.machine.next_deadline(alone.now, true),
+        Some(alone.now + (SESSION - HEARTBEAT))
+    );
     alone.after(SESSION - HEARTBEAT);
-    assert!(matches!(alone.events()[..], [Event::Revoked(_), Event::Lost { .. }]));
+    assert!(matches!(
+        alone.events()[..],
+        [Event::Revoked(_), Event::Lost { .. }]
+    ));
 }
 
 #[test]
 fn a_member_whose_host_is_stuck_leaves_and_stays_out_until_the_host_is_back() {
     let mut alone = Alone::subscribed();
     alone.join();
-    alone.host = HostState { unfinished: true, overdue: true, closing: false };
+    alone.host = HostState {
+        unfinished: true,
+        overdue: true,
+        closing: false,
+    };
     let leaves = alone.after(Duration::ZERO);
-    assert!(matches!(&leaves, Some((_, Request::LeaveGroup(_)))), "{leaves:?}");
-    assert!(matches!(alone.events()[..], [Event::Revoked(_), Event::Lost { .. }]));
+    assert!(
+        matches!(&leaves, Some((_, Request::LeaveGroup(_)))),
+        "{leaves:?}"
+    );
+    assert!(matches!(
+        alone.events()[..],
+        [Event::Revoked(_), Event::Lost { .. }]
+    ));
     assert_eq!(alone.answer(leaves, LeaveGroupResponse::default()), None);
     assert_eq!(alone.after(REBALANCE), None);
     alone.host = HostState::default();
@@ -263,7 +333,10 @@ fn a_closing_member_leaves_once_and_does_not_join_again() {
         machine.leave(&mut turn);
     }
     let leaves = alone.asked();
-    assert!(matches!(&leaves, Some((_, Request::LeaveGroup(_)))), "{leaves:?}");
+    assert!(
+        matches!(&leaves, Some((_, Request::LeaveGroup(_)))),
+        "{leaves:?}"
+    );
     assert!(!alone.machine.is_out());
     assert_eq!(alone.answer(leaves, LeaveGroupResponse::default()), None);
     assert!(alone.machine.is_out());
@@ -278,21 +351,30 @@ fn a_member_follows_its_coordinator_and_gives_up_only_when_it_is_refused_for_goo
     assert!(!alone.coordinator.is_known());
     alone.find_coordinator();
     let joins = alone.after(Duration::from_secs(1));
-    let required = failed(ErrorCode::MemberIdRequired).with_member_id(StrBytes::from_static_str("me"));
+    let required =
+        failed(ErrorCode::MemberIdRequired).with_member_id(StrBytes::from_static_str("me"));
     let joins = alone.answer(joins, required);
     assert_eq!(joins_as(&joins), Some("me"));
     assert_eq!(alone.events(), []);
-    assert_eq!(alone.answer(joins, failed(ErrorCode::GroupAuthorizationFailed)), None);
+    assert_eq!(
+        alone.answer(joins, failed(ErrorCode::GroupAuthorizationFailed)),
+        None
+    );
     assert_eq!(
         alone.events(),
-        [Event::Refused(ClientError::protocol(ErrorCode::GroupAuthorizationFailed, None))]
+        [Event::Refused(ClientError::protocol(
+            ErrorCode::GroupAuthorizationFailed,
+            None
+        ))]
     );
     assert_eq!(alone.after(REBALANCE), None);
 }
 
 /// The partitions that a member says it still has when it joins.
 fn claims(asked: &Option<(Tag, Request)>) -> Assignment {
-    let Some((_, Request::JoinGroup(body))) = asked else { panic!("{asked:?}") };
+    let Some((_, Request::JoinGroup(body))) = asked else {
+        panic!("{asked:?}")
+    };
     decode_owned(&body.protocols[0].metadata)
 }
 
@@ -301,12 +383,23 @@ fn a_cooperative_member_gives_up_only_the_partition_that_moves_and_joins_again()
     let mut alone = Alone::with(Assignor::CooperativeSticky);
     alone.join();
     let joins = alone.heartbeat(Some(ErrorCode::RebalanceInProgress));
-    alone.machine.on_error(alone.now, ErrorCode::IllegalGeneration);
-    assert_eq!((claims(&joins), alone.events()), (partitions(&[0, 1]), vec![]));
+    alone
+        .machine
+        .on_error(alone.now, ErrorCode::IllegalGeneration);
+    assert_eq!(
+        (claims(&joins), alone.events()),
+        (partitions(&[0, 1]), vec![])
+    );
     let syncs = alone.answer(joins, joined("me", "other", 2, &[]));
     let joins = alone.answer(syncs, synced(&[1, 2]));
     let events = alone.events();
-    let [Event::Assigned { partitions: added, .. }, Event::Revoked(revoked)] = &events[..] else {
+    let [
+        Event::Assigned {
+            partitions: added, ..
+        },
+        Event::Revoked(revoked),
+    ] = &events[..]
+    else {
         panic!("{events:?}")
     };
     assert_eq!((added, revoked), (&partitions(&[2]), &partitions(&[0])));
@@ -319,8 +412,17 @@ fn a_cooperative_member_that_was_removed_while_it_joined_loses_its_partitions() 
     alone.join();
     let joins = alone.heartbeat(Some(ErrorCode::RebalanceInProgress));
     let error = ErrorCode::UnknownMemberId;
-    let joins = alone.answer(joins, JoinGroupResponse::default().with_error_code(error.code()));
-    assert_eq!(alone.events(), [Event::Lost { partitions: partitions(&[0, 1]), error }]);
+    let joins = alone.answer(
+        joins,
+        JoinGroupResponse::default().with_error_code(error.code()),
+    );
+    assert_eq!(
+        alone.events(),
+        [Event::Lost {
+            partitions: partitions(&[0, 1]),
+            error
+        }]
+    );
     assert!(claims(&joins).is_empty());
 }
 
@@ -334,12 +436,19 @@ fn a_partition_whose_revocation_is_taken_back_is_assigned_anew() {
     member.subscribe(alone.now, vec![TopicName::from("orders")]);
     for assigned in [vec![0, 1], vec![1], vec![0, 1]] {
         member.heartbeat_now(alone.now);
-        member.act(&mut alone.turn().1, HostState { unfinished: true, ..HostState::default() });
+        member.act(
+            &mut alone.turn().1,
+            HostState {
+                unfinished: true,
+                ..HostState::default()
+            },
+        );
         let (tag, _) = alone.asked().expect("a heartbeat");
         let topics = vec![wire::TopicPartitions::default().with_partitions(assigned)];
         let assignment = wire::Assignment::default().with_topic_partitions(topics);
-        let response =
-            ConsumerGroupHeartbeatResponse::default().with_member_epoch(1).with_assignment(Some(assignment));
+        let response = ConsumerGroupHeartbeatResponse::default()
+            .with_member_epoch(1)
+            .with_assignment(Some(assignment));
         member.on_response(&mut alone.turn().1, tag, Ok(response.into()));
     }
     member.act(&mut alone.turn().1, HostState::default());
@@ -353,9 +462,12 @@ fn a_partition_whose_revocation_is_taken_back_is_assigned_anew() {
 #[test]
 fn a_member_of_the_new_protocol_confirms_revocations_although_an_assigned_topic_was_deleted() {
     use tabmq_protocol::messages::ConsumerGroupHeartbeatResponse;
-    use tabmq_protocol::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
+    use tabmq_protocol::messages::consumer_group_heartbeat_response::{
+        Assignment, TopicPartitions,
+    };
 
-    let orders = |partitions: &[i32]| TopicPartitions::default().with_partitions(partitions.to_vec());
+    let orders =
+        |partitions: &[i32]| TopicPartitions::default().with_partitions(partitions.to_vec());
     let deleted = || orders(&[0]).with_topic_id(uuid::Uuid::max());
     let cases = [
         [vec![orders(&[0, 1])], vec![orders(&[0]), deleted()]],
@@ -363,17 +475,30 @@ fn a_member_of_the_new_protocol_confirms_revocations_although_an_assigned_topic_
     ];
     for assignments in cases {
         let mut alone = Alone::subscribed();
-        alone.machine = Box::new(Incremental::new(options(Assignor::Range), "me".to_owned(), None));
-        alone.machine.subscribe(alone.now, vec![TopicName::from("orders")]);
+        alone.machine = Box::new(Incremental::new(
+            options(Assignor::Range),
+            "me".to_owned(),
+            None,
+        ));
+        alone
+            .machine
+            .subscribe(alone.now, vec![TopicName::from("orders")]);
         let mut asked = alone.after(Duration::ZERO);
         for topics in assignments {
             let response = ConsumerGroupHeartbeatResponse::default()
                 .with_member_epoch(1)
                 .with_heartbeat_interval_ms(3000)
                 .with_assignment(Some(Assignment::default().with_topic_partitions(topics)));
-            asked = alone.answer(asked, response).or_else(|| alone.after(HEARTBEAT));
+            asked = alone
+                .answer(asked, response)
+                .or_else(|| alone.after(HEARTBEAT));
         }
-        let Some((_, Request::ConsumerGroupHeartbeat(last))) = asked else { panic!("{asked:?}") };
-        assert_eq!(last.topic_partitions.expect("it names its partitions")[0].partitions, [0]);
+        let Some((_, Request::ConsumerGroupHeartbeat(last))) = asked else {
+            panic!("{asked:?}")
+        };
+        assert_eq!(
+            last.topic_partitions.expect("it names its partitions")[0].partitions,
+            [0]
+        );
     }
 }

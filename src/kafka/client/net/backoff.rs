@@ -20,12 +20,23 @@ pub struct Pace {
 
 impl Pace {
     /// For connections to one address.
-    pub const CONNECT: Self = Self { divisor: 2, max: Duration::from_secs(1), gap: Duration::from_secs(10) };
+    pub const CONNECT: Self = Self {
+        divisor: 2,
+        max: Duration::from_secs(1),
+        gap: Duration::from_secs(10),
+    };
     /// For requests that a broker refuses for now.
-    pub const REQUEST: Self = Self { divisor: 8, max: Duration::from_secs(1), gap: Duration::from_secs(2) };
+    pub const REQUEST: Self = Self {
+        divisor: 8,
+        max: Duration::from_secs(1),
+        gap: Duration::from_secs(2),
+    };
     /// For the search for leaders and coordinators. An election takes a second or two, and each pause adds to the failover.
-    pub const LOOKUP: Self =
-        Self { divisor: 25, max: Duration::from_millis(500), gap: Duration::from_millis(600) };
+    pub const LOOKUP: Self = Self {
+        divisor: 25,
+        max: Duration::from_millis(500),
+        gap: Duration::from_millis(600),
+    };
 }
 
 /// A series of failures.
@@ -45,8 +56,14 @@ impl Backoff {
             return self.until;
         }
         let waited = self.waited.filter(|_| now.since(self.until) < pace.gap);
-        let pause = waited.map_or(Duration::ZERO, |waited| (waited / pace.divisor).clamp(RETRY, pace.max));
-        let percent = if pause > RETRY { 80 + Rng::new(salt ^ now.0).below(41) as u32 } else { 100 };
+        let pause = waited.map_or(Duration::ZERO, |waited| {
+            (waited / pace.divisor).clamp(RETRY, pace.max)
+        });
+        let percent = if pause > RETRY {
+            80 + Rng::new(salt ^ now.0).below(41) as u32
+        } else {
+            100
+        };
         self.waited = Some(waited.unwrap_or_default() + pause);
         self.until = now + pause * percent / 100;
         self.until

@@ -72,20 +72,31 @@ impl Connection {
 
     /// From when a request of this API may be sent; `None` until the connection is ready.
     pub fn free_at(&self, api: ApiKey) -> Option<Instant> {
-        let refused_until = self.refusals.get(&api).map(Backoff::until).unwrap_or_default();
-        self.versions.as_ref().map(|_| self.throttled_until.max(refused_until))
+        let refused_until = self
+            .refusals
+            .get(&api)
+            .map(Backoff::until)
+            .unwrap_or_default();
+        self.versions
+            .as_ref()
+            .map(|_| self.throttled_until.max(refused_until))
     }
 
     /// When a waiting request is sent, or fails because the connection is not ready.
     fn due_at(&self, queued: &Queued, timeouts: &Timeouts) -> Instant {
         let api = queued.tag.api;
-        self.free_at(api).unwrap_or_else(|| queued.since + timeouts.allowed(api, queued.timeout))
+        self.free_at(api)
+            .unwrap_or_else(|| queued.since + timeouts.allowed(api, queued.timeout))
     }
 
     /// Takes the waiting requests that are due, in order.
     pub fn take_due(&mut self, now: Instant, timeouts: &Timeouts) -> VecDeque<Queued> {
         let mut due = VecDeque::new();
-        if self.queued.iter().any(|queued| self.due_at(queued, timeouts) <= now) {
+        if self
+            .queued
+            .iter()
+            .any(|queued| self.due_at(queued, timeouts) <= now)
+        {
             for queued in std::mem::take(&mut self.queued) {
                 let is_due = self.due_at(&queued, timeouts) <= now;
                 if is_due { &mut due } else { &mut self.queued }.push_back(queued);
@@ -100,22 +111,35 @@ impl Connection {
         if self.versions.is_none() {
             return Some((silent_since + timeouts.request, ApiKey::ApiVersions));
         }
-        let deadline = |one: &InFlight| one.since.max(silent_since) + timeouts.allowed(one.api, one.timeout);
-        self.in_flight.iter().map(|flight| (deadline(flight), flight.api)).min()
+        let deadline =
+            |one: &InFlight| one.since.max(silent_since) + timeouts.allowed(one.api, one.timeout);
+        self.in_flight
+            .iter()
+            .map(|flight| (deadline(flight), flight.api))
+            .min()
     }
 
     pub fn next_deadline(&self, timeouts: &Timeouts) -> Option<Instant> {
-        let queued = self.queued.iter().map(|queued| self.due_at(queued, timeouts)).min();
+        let queued = self
+            .queued
+            .iter()
+            .map(|queued| self.due_at(queued, timeouts))
+            .min();
         earliest(queued, self.first_timeout(timeouts).map(|(at, _)| at))
     }
 
     /// Notes how long a response wants the next requests to wait.
     pub fn heed(&mut self, now: Instant, response: &mut Response, salt: u64) {
         if let Some(ms) = response.throttle_time_ms().filter(|ms| **ms > 0) {
-            self.throttled_until = self.throttled_until.max(now + Duration::from_millis(*ms as u64));
+            self.throttled_until = self
+                .throttled_until
+                .max(now + Duration::from_millis(*ms as u64));
         }
         if is_refusal(response) {
-            self.refusals.entry(response.key()).or_default().failed(now, Pace::REQUEST, salt);
+            self.refusals
+                .entry(response.key())
+                .or_default()
+                .failed(now, Pace::REQUEST, salt);
         } else {
             self.refusals.remove(&response.key());
         }
@@ -127,31 +151,54 @@ fn is_refusal(response: &Response) -> bool {
     let mut codes = Vec::new();
     let whole = match response {
         Response::Fetch(body) => {
-            codes.extend(body.responses.iter().flat_map(|one| &one.partitions).map(|one| one.error_code));
+            codes.extend(
+                body.responses
+                    .iter()
+                    .flat_map(|one| &one.partitions)
+                    .map(|one| one.error_code),
+            );
             body.error_code
         }
         Response::ShareFetch(body) => {
-            codes.extend(body.responses.iter().flat_map(|one| &one.partitions).map(|one| one.error_code));
+            codes.extend(
+                body.responses
+                    .iter()
+                    .flat_map(|one| &one.partitions)
+                    .map(|one| one.error_code),
+            );
             body.error_code
         }
         Response::ListOffsets(body) => {
-            codes.extend(body.topics.iter().flat_map(|one| &one.partitions).map(|one| one.error_code));
+            codes.extend(
+                body.topics
+                    .iter()
+                    .flat_map(|one| &one.partitions)
+                    .map(|one| one.error_code),
+            );
             0
         }
         Response::OffsetCommit(body) => {
-            codes.extend(body.topics.iter().flat_map(|one| &one.partitions).map(|one| one.error_code));
+            codes.extend(
+                body.topics
+                    .iter()
+                    .flat_map(|one| &one.partitions)
+                    .map(|one| one.error_code),
+            );
             0
         }
         // One refused partition makes the consumer ask for all again.
         Response::OffsetFetch(body) => {
             let mut partitions = body.topics.iter().flat_map(|one| &one.partitions);
-            partitions.find(|one| one.error_code != 0).map_or(body.error_code, |one| one.error_code)
+            partitions
+                .find(|one| one.error_code != 0)
+                .map_or(body.error_code, |one| one.error_code)
         }
         Response::JoinGroup(body) => body.error_code,
         Response::ConsumerGroupHeartbeat(body) => body.error_code,
         Response::ShareGroupHeartbeat(body) => body.error_code,
         _ => 0,
     };
-    let is_repeated = |code: &i16| ErrorCode::try_from_code(*code).is_some_and(ErrorCode::is_retriable);
+    let is_repeated =
+        |code: &i16| ErrorCode::try_from_code(*code).is_some_and(ErrorCode::is_retriable);
     is_repeated(&whole) || (!codes.is_empty() && codes.iter().all(is_repeated))
 }

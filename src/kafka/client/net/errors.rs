@@ -30,15 +30,24 @@ impl Errors {
             Response::ConsumerGroupHeartbeat(body) => body.error_code,
             Response::ShareGroupHeartbeat(body) => body.error_code,
             Response::OffsetFetch(body) if body.error_code != 0 => body.error_code,
-            Response::OffsetFetch(body) => {
-                first(body.topics.iter().flat_map(|one| &one.partitions).map(|one| one.error_code))
-            }
-            Response::OffsetCommit(body) => {
-                first(body.topics.iter().flat_map(|one| &one.partitions).map(|one| one.error_code))
-            }
-            Response::ListOffsets(body) => {
-                first(body.topics.iter().flat_map(|one| &one.partitions).map(|one| one.error_code))
-            }
+            Response::OffsetFetch(body) => first(
+                body.topics
+                    .iter()
+                    .flat_map(|one| &one.partitions)
+                    .map(|one| one.error_code),
+            ),
+            Response::OffsetCommit(body) => first(
+                body.topics
+                    .iter()
+                    .flat_map(|one| &one.partitions)
+                    .map(|one| one.error_code),
+            ),
+            Response::ListOffsets(body) => first(
+                body.topics
+                    .iter()
+                    .flat_map(|one| &one.partitions)
+                    .map(|one| one.error_code),
+            ),
             _ => return,
         };
         let api = response.key();

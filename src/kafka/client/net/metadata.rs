@@ -64,7 +64,11 @@ pub(super) struct FirstRequests {
 impl Net {
     /// Adds a topic to those whose metadata is kept.
     pub fn want_topic(&mut self, now: Instant, topic: &TopicName) {
-        if self.topics.get(topic).is_none_or(|known| known.error.is_some()) {
+        if self
+            .topics
+            .get(topic)
+            .is_none_or(|known| known.error.is_some())
+        {
             self.is_missing(topic);
         }
 
@@ -89,7 +93,11 @@ impl Net {
 
     /// When `refresh_if_due` sends the next request.
     pub(super) fn next_refresh(&self) -> Option<Instant> {
-        let at = if self.is_first_request_due() { Some(Instant::default()) } else { self.refresh_at };
+        let at = if self.is_first_request_due() {
+            Some(Instant::default())
+        } else {
+            self.refresh_at
+        };
         at.filter(|_| self.refreshing.is_none())
     }
 
@@ -130,7 +138,12 @@ impl Net {
 
     /// Forgets that the brokers have refused a topic, so that they are asked again: an ACL may have changed.
     pub(crate) fn forget_refusal(&mut self, topic: &TopicName) {
-        if self.topics.get(topic).and_then(|known| known.error).is_some_and(|error| !error.is_retriable()) {
+        if self
+            .topics
+            .get(topic)
+            .and_then(|known| known.error)
+            .is_some_and(|error| !error.is_retriable())
+        {
             self.topics.remove(topic);
             // The next request repeats a question, so it must not count as a first one.
             self.missing.insert(topic.clone());
@@ -141,7 +154,13 @@ impl Net {
     pub(super) fn refuse_all(&mut self, error: ErrorCode) {
         self.metadata_version += 1;
         for topic in &self.wanted {
-            self.topics.insert(topic.clone(), TopicMeta { error: Some(error), ..TopicMeta::default() });
+            self.topics.insert(
+                topic.clone(),
+                TopicMeta {
+                    error: Some(error),
+                    ..TopicMeta::default()
+                },
+            );
         }
     }
 
@@ -153,7 +172,9 @@ impl Net {
         self.newest_epochs.clear();
         self.brokers.clear();
         self.lost.clear();
-        self.connections.values_mut().for_each(|connection| connection.refusals.clear());
+        self.connections
+            .values_mut()
+            .for_each(|connection| connection.refusals.clear());
         self.controller = None;
         self.errors.retried = None;
         self.asked_in_part = false;
@@ -211,7 +232,10 @@ impl Net {
     /// The partition's leader epoch; -1 if it is unknown. Requests carry it, so that a deposed leader, which may lack
     /// records that were already read, refuses them (KIP-320).
     pub fn leader_epoch(&self, topic: &TopicName, partition: i32) -> i32 {
-        let meta = self.topics.get(topic).and_then(|topic| topic.partitions.get(&partition));
+        let meta = self
+            .topics
+            .get(topic)
+            .and_then(|topic| topic.partitions.get(&partition));
         let meta = meta.filter(|_| !mutated(Mutation::FetchWithoutLeaderEpoch));
         meta.and_then(|meta| meta.leader_epoch).unwrap_or(-1)
     }
@@ -223,7 +247,8 @@ impl Net {
         *newest = epoch.max(*newest);
         let meta = self.topics.get_mut(&tp.topic);
         let meta = meta.and_then(|topic| topic.partitions.get_mut(&tp.partition.0));
-        if let Some(meta) = meta.filter(|meta| meta.leader_epoch.is_some_and(|known| known < epoch)) {
+        if let Some(meta) = meta.filter(|meta| meta.leader_epoch.is_some_and(|known| known < epoch))
+        {
             meta.leader = None;
             meta.leader_epoch = Some(epoch);
             self.refresh(now);
@@ -255,7 +280,10 @@ impl Net {
         self.metadata_version += 1;
         let earlier = std::mem::take(&mut self.brokers);
         for broker in &body.brokers {
-            let (id, address) = (BrokerId(broker.node_id.0), (broker.host.to_string(), broker.port as u16));
+            let (id, address) = (
+                BrokerId(broker.node_id.0),
+                (broker.host.to_string(), broker.port as u16),
+            );
             if !earlier.contains_key(&id) {
                 // The broker is back.
                 self.lost.remove(&address);
@@ -265,7 +293,13 @@ impl Net {
         self.controller = (body.controller_id.0 >= 0).then_some(BrokerId(body.controller_id.0));
         let mut has_wanted_topic = false;
         for topic in body.topics {
-            let Some(name) = topic.name.as_ref().map(|name| TopicName::from(name.as_str())) else { continue };
+            let Some(name) = topic
+                .name
+                .as_ref()
+                .map(|name| TopicName::from(name.as_str()))
+            else {
+                continue;
+            };
             let ids = |ids: &[messages::BrokerId]| ids.iter().map(|id| BrokerId(id.0)).collect();
             let partitions = topic.partitions.iter().map(|partition| {
                 let meta = PartitionMeta {
@@ -279,7 +313,10 @@ impl Net {
                 (partition.partition_index, meta)
             });
             // A broker that lags behind may name an earlier leader. The one with the higher epoch is kept (KIP-320).
-            let known = self.topics.get(&name).filter(|known| known.id == topic.topic_id);
+            let known = self
+                .topics
+                .get(&name)
+                .filter(|known| known.id == topic.topic_id);
             let latest = |(partition, meta): (i32, PartitionMeta)| {
                 let known = known.and_then(|known| known.partitions.get(&partition));
                 let later = known.filter(|known| known.leader_epoch > meta.leader_epoch);
@@ -302,10 +339,16 @@ impl Net {
         let incomplete = |name: &TopicName| {
             self.topics.get(name).is_none_or(|topic| {
                 topic.error.is_some_and(|error| error.is_retriable())
-                    || topic.partitions.values().any(|partition| partition.leader.is_none())
+                    || topic
+                        .partitions
+                        .values()
+                        .any(|partition| partition.leader.is_none())
             })
         };
-        let age = match self.asked_in_part || self.wanted.iter().any(incomplete) || self.brokers.is_empty() {
+        let age = match self.asked_in_part
+            || self.wanted.iter().any(incomplete)
+            || self.brokers.is_empty()
+        {
             true => INCOMPLETE_RETRY,
             false => METADATA_AGE_MAX,
         };
@@ -323,10 +366,15 @@ impl Net {
     /// True if a broker, a leader or a topic that a call needs is unavailable. A deleted topic that no call needs doesn't count.
     fn lacks_something(&self, now: Instant) -> bool {
         let is_unavailable = |name: &TopicName| {
-            self.topics.get(name).is_some_and(|topic| match topic.error {
-                Some(error) => error.is_retriable() && self.missing.contains(name),
-                None => topic.partitions.values().any(|partition| partition.leader.is_none()),
-            })
+            self.topics
+                .get(name)
+                .is_some_and(|topic| match topic.error {
+                    Some(error) => error.is_retriable() && self.missing.contains(name),
+                    None => topic
+                        .partitions
+                        .values()
+                        .any(|partition| partition.leader.is_none()),
+                })
         };
         self.brokers.is_empty()
             || self.wanted.iter().any(is_unavailable)
@@ -336,14 +384,20 @@ impl Net {
     /// Removes the leaders that are older than one seen before. Without a topic id, a lower epoch may be that of a new topic.
     fn drop_old_leaders(&mut self, name: &TopicName, topic: &mut TopicMeta) {
         for (partition, meta) in &mut topic.partitions {
-            let Some(epoch) = meta.leader_epoch.filter(|_| !topic.id.is_nil()) else { continue };
-            let (id, newest) =
-                self.newest_epochs.entry(TopicPartition::new(name.clone(), *partition)).or_default();
+            let Some(epoch) = meta.leader_epoch.filter(|_| !topic.id.is_nil()) else {
+                continue;
+            };
+            let (id, newest) = self
+                .newest_epochs
+                .entry(TopicPartition::new(name.clone(), *partition))
+                .or_default();
             if epoch < *newest && (id.is_nil() || *id == topic.id) {
                 (meta.leader, meta.leader_epoch) = (None, Some(*newest));
             } else if std::mem::replace(newest, epoch) != epoch {
                 // What the brokers have refused may work after the election.
-                self.connections.values_mut().for_each(|connection| connection.refusals.clear());
+                self.connections
+                    .values_mut()
+                    .for_each(|connection| connection.refusals.clear());
             }
             *id = topic.id;
         }
@@ -364,7 +418,8 @@ impl Net {
 
         // A request that may create topics names only the missing ones, or it would bring back deleted topics. The
         // next repeated one names all topics.
-        let creates = self.allow_create && !self.missing.is_empty() && (is_first || !self.asked_in_part);
+        let creates =
+            self.allow_create && !self.missing.is_empty() && (is_first || !self.asked_in_part);
         let asked = if creates { &self.missing } else { &self.wanted };
         self.asked_in_part = asked.len() < self.wanted.len();
         if !(is_first && self.asked_in_part) {
@@ -393,12 +448,14 @@ mod tests {
 
     /// True if partition 0 has a leader after metadata with this topic id and leader epoch. `None` leaves the partition out.
     fn is_led(net: &mut Net, id: u128, epoch: Option<i32>) -> bool {
-        let partition = epoch.map(|epoch| MetadataResponsePartition::default().with_leader_epoch(epoch));
+        let partition =
+            epoch.map(|epoch| MetadataResponsePartition::default().with_leader_epoch(epoch));
         let topic = MetadataResponseTopic::default()
             .with_name(Some(crate::wire_topic("t")))
             .with_topic_id(Uuid::from_u128(id))
             .with_partitions(partition.into_iter().collect());
-        let body = MetadataResponse::default().with_brokers(vec![MetadataResponseBroker::default()]);
+        let body =
+            MetadataResponse::default().with_brokers(vec![MetadataResponseBroker::default()]);
         net.learn(Instant(0), body.with_topics(vec![topic]));
         net.leader(&"t".into(), 0).is_some()
     }
@@ -407,7 +464,10 @@ mod tests {
     fn an_old_leader_is_not_used_even_if_the_partition_was_unknown_in_between() {
         let net = &mut Net::new(String::new(), Vec::new(), RETRY);
         net.leader_epoch_is(Instant(0), &TopicPartition::new("t", 0), 2);
-        assert!(!is_led(net, 7, Some(1)), "the group's commit is of a later epoch");
+        assert!(
+            !is_led(net, 7, Some(1)),
+            "the group's commit is of a later epoch"
+        );
         // The topic is unknown, or only the partition.
         for id in [0, 7] {
             assert!(is_led(net, 7, Some(3)));

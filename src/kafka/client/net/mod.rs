@@ -193,7 +193,9 @@ impl Net {
     ) -> Self {
         Self {
             wire,
-            salt: client_id.bytes().fold(0, |salt, byte| Rng::new(salt ^ u64::from(byte)).next_u64()),
+            salt: client_id
+                .bytes()
+                .fold(0, |salt, byte| Rng::new(salt ^ u64::from(byte)).next_u64()),
             skew: Skew::default(),
             client_id,
             bootstrap,
@@ -227,14 +229,23 @@ impl Net {
 
     /// True while there is a connection to any broker.
     pub fn is_connected(&self) -> bool {
-        self.connections.values().any(|connection| connection.versions.is_some())
+        self.connections
+            .values()
+            .any(|connection| connection.versions.is_some())
     }
 
     /// The brokers to which a connection has just failed. The metadata may name them as leaders for some more seconds.
     pub(crate) fn unreachable_brokers(&self, now: Instant) -> Vec<BrokerId> {
-        let is_lost =
-            |address| self.lost.get(address).is_some_and(|lost| lost.until() + UNREACHABLE_PAUSE > now);
-        self.brokers.iter().filter(|(_, address)| is_lost(*address)).map(|(id, _)| *id).collect()
+        let is_lost = |address| {
+            self.lost
+                .get(address)
+                .is_some_and(|lost| lost.until() + UNREACHABLE_PAUSE > now)
+        };
+        self.brokers
+            .iter()
+            .filter(|(_, address)| is_lost(*address))
+            .map(|(id, _)| *id)
+            .collect()
     }
 
     /// The time in which a broker has last answered a request that waits for nothing.
@@ -254,7 +265,11 @@ impl Net {
 
     /// Why the last request of this API has failed with `NetError::Unsupported`.
     pub(crate) fn why_unsupported(&self, api: ApiKey) -> String {
-        self.errors.unsupported.get(&api).cloned().unwrap_or_else(|| lack(api))
+        self.errors
+            .unsupported
+            .get(&api)
+            .cloned()
+            .unwrap_or_else(|| lack(api))
     }
 
     /// The error that the client still retries, of a request other than Produce, Fetch and Metadata.
@@ -270,13 +285,27 @@ impl Net {
 
     /// The first error in the metadata of the wanted topics.
     pub(crate) fn metadata_error(&self) -> Option<ErrorCode> {
-        let mut topics = self.wanted.iter().filter_map(|topic| self.topics.get(topic));
-        topics.find_map(|topic| topic.error.or(topic.partitions.values().find_map(|one| one.error)))
+        let mut topics = self
+            .wanted
+            .iter()
+            .filter_map(|topic| self.topics.get(topic));
+        topics.find_map(|topic| {
+            topic
+                .error
+                .or(topic.partitions.values().find_map(|one| one.error))
+        })
     }
 
     /// Asks a broker for the cluster's features again. A broker that has just started may not have known them.
     pub fn refresh_features(&mut self, now: Instant, from: BrokerId) {
-        self.send(now, from, Lane::Meta, api_versions(), FEATURES_VERSION, self.timeouts.request);
+        self.send(
+            now,
+            from,
+            Lane::Meta,
+            api_versions(),
+            FEATURES_VERSION,
+            self.timeouts.request,
+        );
     }
 
     /// Sends a request to a broker. `pop_result` will give its result.
@@ -294,7 +323,13 @@ impl Net {
     }
 
     /// Sends a request to any broker, in rotation. Brokers whose connection was just lost come last.
-    pub fn send_to_any(&mut self, now: Instant, body: Request, version_max: i16, timeout: Duration) -> Tag {
+    pub fn send_to_any(
+        &mut self,
+        now: Instant,
+        body: Request,
+        version_max: i16,
+        timeout: Duration,
+    ) -> Tag {
         let known: Vec<&Address> = self.brokers.values().chain(&self.bootstrap).collect();
         let is_slow = self.timeouts.round_trip > SLOW_LINK;
         let rank = |at: &usize| {
@@ -306,14 +341,18 @@ impl Net {
             let is_lost = until.is_some_and(|until| until + UNREACHABLE_PAUSE > now);
             (until > Some(now), is_lost, is_slow && !is_ready())
         };
-        let at = (0..known.len()).map(|ahead| (self.next_any + ahead) % known.len()).min_by_key(rank);
+        let at = (0..known.len())
+            .map(|ahead| (self.next_any + ahead) % known.len())
+            .min_by_key(rank);
         let address = at.map(|at| known[at].clone());
         self.next_any = at.map_or(0, |at| at + 1);
         self.send_to_address(now, address, Lane::Meta, body, version_max, timeout)
     }
 
     fn connection_to(&self, address: &Address, lane: Lane) -> Option<(&ConnId, &Connection)> {
-        self.connections.iter().find(|(_, one)| one.lane == lane && one.address == *address)
+        self.connections
+            .iter()
+            .find(|(_, one)| one.lane == lane && one.address == *address)
     }
 
     fn send_to_address(
@@ -326,14 +365,26 @@ impl Net {
         timeout: Duration,
     ) -> Tag {
         self.next_tag += 1;
-        let tag = Tag { api: body.key(), number: self.next_tag };
-        let conn = address.filter(|_| !self.closed).and_then(|address| self.connect(now, address, lane));
-        let Some((conn, connection)) = conn.and_then(|conn| Some((conn, self.connections.get_mut(&conn)?)))
+        let tag = Tag {
+            api: body.key(),
+            number: self.next_tag,
+        };
+        let conn = address
+            .filter(|_| !self.closed)
+            .and_then(|address| self.connect(now, address, lane));
+        let Some((conn, connection)) =
+            conn.and_then(|conn| Some((conn, self.connections.get_mut(&conn)?)))
         else {
             self.results.push_back((tag, Err(NetError::Unreachable)));
             return tag;
         };
-        connection.queued.push_back(Queued { tag, body, version_max, since: now, timeout });
+        connection.queued.push_back(Queued {
+            tag,
+            body,
+            version_max,
+            since: now,
+            timeout,
+        });
         if connection.free_at(tag.api).is_some_and(|at| at <= now) {
             self.flush(now, conn);
         }
@@ -345,14 +396,23 @@ impl Net {
         if let Some((conn, _)) = self.connection_to(&address, lane) {
             return Some(*conn);
         }
-        if self.lost.get(&address).is_some_and(|backoff| backoff.until() > now) {
+        if self
+            .lost
+            .get(&address)
+            .is_some_and(|backoff| backoff.until() > now)
+        {
             self.refresh_soon(now);
             return None;
         }
         self.next_conn += 1;
         let conn = ConnId(self.next_conn);
-        self.outputs.push_back(NetOutput::Connect { conn, host: address.0.clone(), port: address.1 });
-        self.connections.insert(conn, Connection::new(now, address, lane));
+        self.outputs.push_back(NetOutput::Connect {
+            conn,
+            host: address.0.clone(),
+            port: address.1,
+        });
+        self.connections
+            .insert(conn, Connection::new(now, address, lane));
         Some(conn)
     }
 
@@ -375,7 +435,14 @@ impl Net {
 
     /// Asks the broker of a new connection for its API versions and the cluster's features.
     pub fn opened(&mut self, now: Instant, conn: ConnId) {
-        self.write(now, conn, None, api_versions(), FEATURES_VERSION, self.timeouts.request);
+        self.write(
+            now,
+            conn,
+            None,
+            api_versions(),
+            FEATURES_VERSION,
+            self.timeouts.request,
+        );
     }
 
     /// Handles a connection that was closed or could not be opened.
@@ -386,18 +453,28 @@ impl Net {
 
     fn lose(&mut self, now: Instant, conn: ConnId) {
         if let Some(connection) = self.connections.get(&conn) {
-            self.lost.entry(connection.address.clone()).or_default().failed(now, Pace::CONNECT, self.salt);
+            self.lost
+                .entry(connection.address.clone())
+                .or_default()
+                .failed(now, Pace::CONNECT, self.salt);
         }
         self.slow_down_first_requests(now);
         self.refresh_soon(now);
     }
 
     fn fail(&mut self, conn: ConnId, error: &NetError) {
-        let Some(connection) = self.connections.remove(&conn) else { return };
-        let sent = connection.in_flight.into_iter().filter_map(|flight| flight.tag);
-        self.results.extend(sent.map(|tag| (tag, Err(error.clone()))));
+        let Some(connection) = self.connections.remove(&conn) else {
+            return;
+        };
+        let sent = connection
+            .in_flight
+            .into_iter()
+            .filter_map(|flight| flight.tag);
+        self.results
+            .extend(sent.map(|tag| (tag, Err(error.clone()))));
         let unsent = connection.queued.into_iter().map(|queued| queued.tag);
-        self.results.extend(unsent.map(|tag| (tag, Err(NetError::Unreachable))));
+        self.results
+            .extend(unsent.map(|tag| (tag, Err(NetError::Unreachable))));
     }
 
     /// Closes a connection whose next responses would be late or wrong as well.
@@ -417,8 +494,16 @@ impl Net {
             connection.heard_at = now;
             connection.reader.push(bytes);
         }
-        while let Some(frame) = self.connections.get_mut(&conn).and_then(|one| one.reader.next()) {
-            if frame.ok().and_then(|frame| self.response(now, conn, frame)).is_none() {
+        while let Some(frame) = self
+            .connections
+            .get_mut(&conn)
+            .and_then(|one| one.reader.next())
+        {
+            if frame
+                .ok()
+                .and_then(|frame| self.response(now, conn, frame))
+                .is_none()
+            {
                 self.give_up(now, conn, &NetError::Undecodable);
             }
         }
@@ -441,7 +526,8 @@ impl Net {
         self.salt = Rng::new(self.salt ^ now.0).next_u64();
         connection.heed(now, &mut response, self.salt);
         self.errors.note(&response);
-        self.timeouts.answered(flight.api, flight.timeout, now.since(flight.since));
+        self.timeouts
+            .answered(flight.api, flight.timeout, now.since(flight.since));
         // A broker that wants a password answers ApiVersions, too, and then closes the connection.
         if flight.api != ApiKey::ApiVersions {
             self.lost.remove(&connection.address);
@@ -463,14 +549,27 @@ impl Net {
 
     /// Sends the waiting requests that are due, or fails them if the connection is not ready.
     fn flush(&mut self, now: Instant, conn: ConnId) {
-        let Some(connection) = self.connections.get_mut(&conn) else { return };
-        for Queued { tag, body, version_max, timeout, .. } in connection.take_due(now, &self.timeouts) {
-            let versions = self.connections.get(&conn).and_then(|connection| connection.versions.as_ref());
+        let Some(connection) = self.connections.get_mut(&conn) else {
+            return;
+        };
+        for Queued {
+            tag,
+            body,
+            version_max,
+            timeout,
+            ..
+        } in connection.take_due(now, &self.timeouts)
+        {
+            let versions = self
+                .connections
+                .get(&conn)
+                .and_then(|connection| connection.versions.as_ref());
             match versions.map(|versions| versions.choose(&body, version_max)) {
                 Some(Ok(version)) => self.write(now, conn, Some(tag), body, version, timeout),
                 Some(Err(why)) => {
                     self.errors.unsupported.insert(tag.api, why);
-                    self.results.push_back((tag, Err(NetError::Unsupported(tag.api))));
+                    self.results
+                        .push_back((tag, Err(NetError::Unsupported(tag.api))));
                 }
                 None => self.results.push_back((tag, Err(NetError::Unreachable))),
             }
@@ -499,19 +598,31 @@ impl Net {
                         let nothing = ProduceResponse::default().into();
                         self.results.extend(tag.map(|tag| (tag, Ok(nothing))));
                     } else {
-                        let flight = InFlight { tag, correlation_id, api, version, since: now, timeout };
+                        let flight = InFlight {
+                            tag,
+                            correlation_id,
+                            api,
+                            version,
+                            since: now,
+                            timeout,
+                        };
                         connection.in_flight.push_back(flight);
                     }
                 }
             }
-            Err(_) => self.results.extend(tag.map(|tag| (tag, Err(NetError::Unsupported(api))))),
+            Err(_) => self
+                .results
+                .extend(tag.map(|tag| (tag, Err(NetError::Unsupported(api))))),
         }
     }
 
     /// Times requests out, sends those whose pause is over, and refreshes metadata when it is due.
     pub fn tick(&mut self, now: Instant) {
         for conn in self.connections.keys().copied().collect::<Vec<ConnId>>() {
-            match self.connections.get(&conn).and_then(|connection| connection.first_timeout(&self.timeouts))
+            match self
+                .connections
+                .get(&conn)
+                .and_then(|connection| connection.first_timeout(&self.timeouts))
             {
                 Some((at, api)) if at <= now => {
                     self.timeouts.timed_out(api);
@@ -528,8 +639,10 @@ impl Net {
         if self.has_results() {
             return Some(Instant::default());
         }
-        let connections =
-            self.connections.values().map(|connection| connection.next_deadline(&self.timeouts));
+        let connections = self
+            .connections
+            .values()
+            .map(|connection| connection.next_deadline(&self.timeouts));
         connections.fold(self.next_refresh(), earliest)
     }
 
@@ -552,8 +665,12 @@ impl Net {
     /// Takes the requests that no connection has sent yet, so that a test can answer them.
     #[cfg(test)]
     pub fn take_unsent(&mut self) -> Vec<(Tag, Request)> {
-        let queues = self.connections.values_mut().flat_map(|connection| connection.queued.drain(..));
-        let mut unsent: Vec<(Tag, Request)> = queues.map(|queued| (queued.tag, queued.body)).collect();
+        let queues = self
+            .connections
+            .values_mut()
+            .flat_map(|connection| connection.queued.drain(..));
+        let mut unsent: Vec<(Tag, Request)> =
+            queues.map(|queued| (queued.tag, queued.body)).collect();
         unsent.sort_by_key(|(tag, _)| *tag);
         unsent
     }

@@ -18,13 +18,19 @@ pub(super) struct Timeouts {
 
 impl Timeouts {
     pub fn new(request: Duration) -> Self {
-        Self { request, round_trip: Duration::ZERO, doublings: SortedMap::new() }
+        Self {
+            request,
+            round_trip: Duration::ZERO,
+            doublings: SortedMap::new(),
+        }
     }
 
     /// The time for a request whose own timeout is `timeout`.
     pub fn allowed(&self, api: ApiKey, timeout: Duration) -> Duration {
         let doubled = timeout * (1 << self.doublings.get(&api).copied().unwrap_or(0));
-        (doubled + 2 * self.round_trip).min(self.request).max(timeout)
+        (doubled + 2 * self.round_trip)
+            .min(self.request)
+            .max(timeout)
     }
 
     pub fn timed_out(&mut self, api: ApiKey) {

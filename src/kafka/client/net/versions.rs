@@ -40,15 +40,24 @@ pub(super) struct Features {
 impl Features {
     pub fn learn(&mut self, body: &ApiVersionsResponse) {
         let versions = Versions::from(body);
-        let is_old = |api| versions.newest(api, i16::MAX) < Some(TransactionProtocol::V2.version_max(api));
-        if [ApiKey::EndTxn, ApiKey::Produce, ApiKey::TxnOffsetCommit].into_iter().any(is_old) {
+        let is_old =
+            |api| versions.newest(api, i16::MAX) < Some(TransactionProtocol::V2.version_max(api));
+        if [ApiKey::EndTxn, ApiKey::Produce, ApiKey::TxnOffsetCommit]
+            .into_iter()
+            .any(is_old)
+        {
             *self = Self::default();
         } else if body.finalized_features_epoch >= self.epoch {
             let mut features = body.finalized_features.iter();
-            let is_v2 =
-                features.any(|one| one.name.as_str() == "transaction.version" && one.max_version_level >= 2);
+            let is_v2 = features.any(|one| {
+                one.name.as_str() == "transaction.version" && one.max_version_level >= 2
+            });
             self.epoch = body.finalized_features_epoch;
-            self.transactions = if is_v2 { TransactionProtocol::V2 } else { TransactionProtocol::Classic };
+            self.transactions = if is_v2 {
+                TransactionProtocol::V2
+            } else {
+                TransactionProtocol::Classic
+            };
         }
         self.is_kraft = versions.newest(ApiKey::DescribeQuorum, i16::MAX).is_some();
     }
@@ -60,7 +69,12 @@ pub(super) struct Versions(SortedMap<i16, (i16, i16)>);
 
 impl From<&ApiVersionsResponse> for Versions {
     fn from(body: &ApiVersionsResponse) -> Self {
-        Self(body.api_keys.iter().map(|api| (api.api_key, (api.min_version, api.max_version))).collect())
+        Self(
+            body.api_keys
+                .iter()
+                .map(|api| (api.api_key, (api.min_version, api.max_version)))
+                .collect(),
+        )
     }
 }
 
@@ -71,15 +85,31 @@ impl Versions {
         let api = body.key();
         let (min, max) = supported_versions(api);
         let min = version_min(body, version_max).max(min);
-        let Some(version) = self.newest(api, version_max).filter(|version| *version >= min) else {
-            let range = |low, high| if low == high { format!("{low}") } else { format!("{low} to {high}") };
-            let served =
-                self.0.get(&(api as i16)).map_or("none".to_owned(), |(low, high)| range(*low, *high));
-            let versions = format!(" (needs version {}, has {served})", range(min, max.min(version_max)));
+        let Some(version) = self
+            .newest(api, version_max)
+            .filter(|version| *version >= min)
+        else {
+            let range = |low, high| {
+                if low == high {
+                    format!("{low}")
+                } else {
+                    format!("{low} to {high}")
+                }
+            };
+            let served = self
+                .0
+                .get(&(api as i16))
+                .map_or("none".to_owned(), |(low, high)| range(*low, *high));
+            let versions = format!(
+                " (needs version {}, has {served})",
+                range(min, max.min(version_max))
+            );
             return Err(lack_with(api, &versions));
         };
         // The API of configs has no version for those of groups. They came with this version of another API.
-        match names_group_config(body) && self.newest(ApiKey::ConsumerGroupHeartbeat, i16::MAX) < Some(1) {
+        match names_group_config(body)
+            && self.newest(ApiKey::ConsumerGroupHeartbeat, i16::MAX) < Some(1)
+        {
             true => Err(lack(api)),
             false => Ok(version),
         }
@@ -110,7 +140,9 @@ fn version_min(body: &Request, version_max: i16) -> i16 {
     match body {
         Request::Produce(body) if body.transactional_id.is_some() => in_transaction(),
         // The member's generation fences a consumer that has lost its partitions (KIP-447).
-        Request::TxnOffsetCommit(body) if body.generation_id_or_member_epoch >= 0 => in_transaction().max(3),
+        Request::TxnOffsetCommit(body) if body.generation_id_or_member_epoch >= 0 => {
+            in_transaction().max(3)
+        }
         Request::TxnOffsetCommit(_) => in_transaction(),
         Request::EndTxn(_) => in_transaction(),
         Request::InitProducerId(body) if body.producer_epoch >= 0 => 3,
@@ -141,8 +173,12 @@ fn version_min(body: &Request, version_max: i16) -> i16 {
 
 fn names_group_config(body: &Request) -> bool {
     match body {
-        Request::DescribeConfigs(body) => body.resources.iter().any(|one| one.resource_type == GROUP),
-        Request::IncrementalAlterConfigs(body) => body.resources.iter().any(|one| one.resource_type == GROUP),
+        Request::DescribeConfigs(body) => {
+            body.resources.iter().any(|one| one.resource_type == GROUP)
+        }
+        Request::IncrementalAlterConfigs(body) => {
+            body.resources.iter().any(|one| one.resource_type == GROUP)
+        }
         _ => false,
     }
 }
@@ -161,7 +197,9 @@ fn lack_with(api: ApiKey, versions: &str) -> String {
         ShareGroupHeartbeat
         | DescribeShareGroupOffsets
         | AlterShareGroupOffsets
-        | DeleteShareGroupOffsets => "share groups need Kafka 4.1 or later, with the feature share.version 1",
+        | DeleteShareGroupOffsets => {
+            "share groups need Kafka 4.1 or later, with the feature share.version 1"
+        }
         ShareFetch | ShareAcknowledge => {
             "share groups need Kafka 4.1 or later, and renewing a lock Kafka 4.2"
         }

@@ -35,10 +35,18 @@ impl Producer {
         if self.init == Some(tag) {
             return self.on_identity(now, result);
         }
-        let Some(result) = self.on_transaction(now, tag, result) else { return };
-        let Some(places) = self.requests.remove(&tag) else { return };
+        let Some(result) = self.on_transaction(now, tag, result) else {
+            return;
+        };
+        let Some(places) = self.requests.remove(&tag) else {
+            return;
+        };
         for place in &places {
-            if let Some(queue) = self.queues.get_mut(place).filter(|queue| queue.in_flight == Some(tag)) {
+            if let Some(queue) = self
+                .queues
+                .get_mut(place)
+                .filter(|queue| queue.in_flight == Some(tag))
+            {
                 queue.in_flight = None;
             }
         }
@@ -69,12 +77,17 @@ impl Producer {
     fn on_produced(&mut self, now: Instant, places: Vec<Place>, body: &ProduceResponse) {
         let mut answers = SortedMap::new();
         for topic in &body.responses {
-            answers
-                .extend(topic.partition_responses.iter().map(|one| ((topic.name.as_str(), one.index), one)));
+            answers.extend(
+                topic
+                    .partition_responses
+                    .iter()
+                    .map(|one| ((topic.name.as_str(), one.index), one)),
+            );
         }
         for place in places {
             let answer = answers.get(&(place.0.as_str(), place.1));
-            let unacked = |queue: &Queue| queue.batches.front().is_some_and(|front| front.acks == 0);
+            let unacked =
+                |queue: &Queue| queue.batches.front().is_some_and(|front| front.acks == 0);
             if self.queues.get(&place).is_some_and(unacked) {
                 if let Some(batch) = self.pop_front(&place) {
                     self.batch_done(&place, batch, Appended::default());
@@ -104,7 +117,9 @@ impl Producer {
                 }
                 Some(error)
                     if is_about_content(error)
-                        && self.split_refused(&place, answer.error_message.as_deref()).is_some() => {}
+                        && self
+                            .split_refused(&place, answer.error_message.as_deref())
+                            .is_some() => {}
                 // Its transaction can only be aborted; then the numbers begin anew.
                 Some(error) if self.transactions.is_some() && !error.is_retriable() => {
                     self.refused(&place, error, answer);
@@ -116,7 +131,11 @@ impl Producer {
                 ) => {
                     self.reset = true;
                     self.retry(now, &place, Attempt::Failed(error));
-                    if let Some(front) = self.queues.get_mut(&place).and_then(|q| q.batches.front_mut()) {
+                    if let Some(front) = self
+                        .queues
+                        .get_mut(&place)
+                        .and_then(|q| q.batches.front_mut())
+                    {
                         front.refused = front.producer.is_some();
                     }
                 }
@@ -125,9 +144,15 @@ impl Producer {
                         self.net.is_missing(&place.0);
                     }
                     if error == ErrorCode::KafkaStorageError
-                        && let Some(front) = self.queues.get_mut(&place).and_then(|q| q.batches.front_mut())
+                        && let Some(front) = self
+                            .queues
+                            .get_mut(&place)
+                            .and_then(|q| q.batches.front_mut())
                     {
-                        front.storage_fault = answer.error_message.as_ref().map(|it| it.as_str().to_owned());
+                        front.storage_fault = answer
+                            .error_message
+                            .as_ref()
+                            .map(|it| it.as_str().to_owned());
                     }
                     self.net.refresh(now);
                     self.retry(now, &place, Attempt::Failed(error));
@@ -143,16 +168,29 @@ impl Producer {
 
     /// Fails the first batch with the broker's error.
     fn refused(&mut self, place: &Place, error: ErrorCode, answer: &PartitionProduceResponse) {
-        let Some(mut batch) = self.pop_front(place) else { return };
+        let Some(mut batch) = self.pop_front(place) else {
+            return;
+        };
         batch.unknown |= error == ErrorCode::UnknownServerError;
-        let message = answer.error_message.as_ref().map(|message| message.as_str());
-        self.batch_failed(place, batch, ClientError::protocol(error, message).to(ApiKey::Produce));
+        let message = answer
+            .error_message
+            .as_ref()
+            .map(|message| message.as_str());
+        self.batch_failed(
+            place,
+            batch,
+            ClientError::protocol(error, message).to(ApiKey::Produce),
+        );
     }
 
     /// Sends the first batch again after a pause.
     fn retry(&mut self, now: Instant, place: &Place, attempt: Attempt) {
-        let Some(queue) = self.queues.get_mut(place) else { return };
-        let Some(front) = queue.batches.front_mut().filter(|front| front.attempts > 0) else { return };
+        let Some(queue) = self.queues.get_mut(place) else {
+            return;
+        };
+        let Some(front) = queue.batches.front_mut().filter(|front| front.attempts > 0) else {
+            return;
+        };
         match attempt {
             Attempt::NotSent => {}
             Attempt::Unknown => front.unknown = true,
@@ -190,18 +228,27 @@ impl Producer {
         if let Some(queue) = self.queues.get_mut(place) {
             queue.backoff = Backoff::default();
             if batch.split_from_unknown && batch.producer.is_some() {
-                queue.batches.iter_mut().for_each(|piece| piece.split_from_unknown = false);
+                queue
+                    .batches
+                    .iter_mut()
+                    .for_each(|piece| piece.split_from_unknown = false);
             }
         }
 
-        let outcome = if batch.acks == 0 { RecordOutcome::Unknown } else { RecordOutcome::Stored };
+        let outcome = if batch.acks == 0 {
+            RecordOutcome::Unknown
+        } else {
+            RecordOutcome::Stored
+        };
         for part in batch.awaited_parts() {
             if let Some(call) = self.sends.get_mut(&part.call) {
                 call.settle(&batch.origins[part.records.clone()], outcome);
                 let result = SendResult {
                     topic: place.0.clone(),
                     partition: place.1,
-                    base_offset: appended.base_offset.map(|base| base + part.records.start as i64),
+                    base_offset: appended
+                        .base_offset
+                        .map(|base| base + part.records.start as i64),
                     log_append_time: appended.log_append_time,
                     log_start_offset: appended.log_start_offset,
                 };
@@ -237,9 +284,18 @@ impl Producer {
             }
         }
 
-        let outcome = if batch.may_be_stored() { RecordOutcome::Unknown } else { RecordOutcome::Failed };
+        let outcome = if batch.may_be_stored() {
+            RecordOutcome::Unknown
+        } else {
+            RecordOutcome::Failed
+        };
         for part in batch.awaited_parts() {
-            self.records_failed(part.call, &batch.origins[part.records.clone()], outcome, &error);
+            self.records_failed(
+                part.call,
+                &batch.origins[part.records.clone()],
+                outcome,
+                &error,
+            );
         }
     }
 
@@ -260,7 +316,9 @@ impl Producer {
     /// Fails the batches of these partitions that are not in flight.
     pub(super) fn fail_unsent(&mut self, places: Vec<Place>, error: &ClientError) {
         for place in places {
-            let Some(queue) = self.queues.get_mut(&place) else { continue };
+            let Some(queue) = self.queues.get_mut(&place) else {
+                continue;
+            };
             for batch in queue.batches.split_off(queue.batches_in_flight()) {
                 self.batch_failed(&place, batch, error.clone());
             }
@@ -284,7 +342,10 @@ impl Producer {
     }
 
     pub(super) fn finish_if_done(&mut self, id: CallId) {
-        let done = self.sends.get(&id).is_some_and(|call| call.open_records == 0 && call.unplaced.is_empty());
+        let done = self
+            .sends
+            .get(&id)
+            .is_some_and(|call| call.open_records == 0 && call.unplaced.is_empty());
         if done && let Some(call) = self.sends.remove(&id) {
             if let (Some(transactions), Some(error)) = (&mut self.transactions, &call.error) {
                 transactions.fail(error);
@@ -293,7 +354,8 @@ impl Producer {
                 self.outcomes.push((id, call.outcomes));
             }
             let results = call.results.into_values().collect();
-            self.out.reply(id, call.error.map_or(Ok(ProducerReply::Sent(results)), Err));
+            self.out
+                .reply(id, call.error.map_or(Ok(ProducerReply::Sent(results)), Err));
         }
     }
 }

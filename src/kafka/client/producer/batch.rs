@@ -118,10 +118,22 @@ impl Batch {
     }
 
     /// Adds a record, and returns its size in bytes.
-    pub fn push(&mut self, Entry { call, origin, record }: &Entry) -> usize {
+    pub fn push(
+        &mut self,
+        Entry {
+            call,
+            origin,
+            record,
+        }: &Entry,
+    ) -> usize {
         let before = self.builder.size_in_bytes();
         let timestamp = record.timestamp.unwrap_or_default();
-        self.builder.push(timestamp, record.key.as_deref(), record.value.as_deref(), &record.headers);
+        self.builder.push(
+            timestamp,
+            record.key.as_deref(),
+            record.value.as_deref(),
+            &record.headers,
+        );
         let bytes = self.builder.size_in_bytes() - before;
         self.bytes += bytes;
 
@@ -131,14 +143,23 @@ impl Batch {
             self.last_keyless = self.last_keyless.max(origin.serial);
         }
 
-        match self.parts.last_mut().filter(|last| last.call == *call && !last.is_abandoned) {
+        match self
+            .parts
+            .last_mut()
+            .filter(|last| last.call == *call && !last.is_abandoned)
+        {
             Some(last) => {
                 last.records.end += 1;
                 last.bytes += bytes;
             }
             None => {
                 let records = position..position + 1;
-                self.parts.push(Part { call: *call, records, bytes, is_abandoned: false });
+                self.parts.push(Part {
+                    call: *call,
+                    records,
+                    bytes,
+                    is_abandoned: false,
+                });
             }
         }
         bytes
@@ -147,7 +168,10 @@ impl Batch {
     /// The records that calls still wait for. `None` if the batch has more records than a reader accepts.
     pub fn entries(&self, partition: i32) -> Option<Vec<Entry>> {
         let records = decode_records(&self.builder.build_uncompressed()).ok()?;
-        let parts = self.parts.iter().flat_map(|part| part.records.clone().map(move |_| part));
+        let parts = self
+            .parts
+            .iter()
+            .flat_map(|part| part.records.clone().map(move |_| part));
 
         let mut entries = Vec::new();
         for ((record, origin), part) in records.into_iter().zip(&self.origins).zip(parts) {
@@ -161,7 +185,11 @@ impl Batch {
                 partition: (origin.routing == Routing::Explicit).then_some(partition),
                 timestamp: Some(record.timestamp),
             };
-            entries.push(Entry { call: part.call, origin: *origin, record });
+            entries.push(Entry {
+                call: part.call,
+                origin: *origin,
+                record,
+            });
         }
         Some(entries)
     }
@@ -173,7 +201,12 @@ impl Batch {
             split_from_unknown: self.may_be_stored(),
             last_error: self.last_error,
             storage_fault: self.storage_fault.clone(),
-            ..Self::new(self.options, self.acks, self.created_at, self.first_deadline)
+            ..Self::new(
+                self.options,
+                self.acks,
+                self.created_at,
+                self.first_deadline,
+            )
         };
         for entry in entries {
             batch.push(entry);

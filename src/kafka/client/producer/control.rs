@@ -41,13 +41,16 @@ impl SendControl for Producer {
     }
 
     fn cancel(&mut self, id: CallId) {
-        let Some(call) = self.sends.get_mut(&id) else { return };
+        let Some(call) = self.sends.get_mut(&id) else {
+            return;
+        };
         self.deadlines.remove(&(call.deadline, id));
         self.has_cancelled = true;
 
         call.deadline = self.now;
         call.unplaced.clear();
-        call.error.get_or_insert_with(|| ClientError::new(FailureKind::Closed, "A send was cancelled."));
+        call.error
+            .get_or_insert_with(|| ClientError::new(FailureKind::Closed, "A send was cancelled."));
         self.finish_if_done(id);
     }
 

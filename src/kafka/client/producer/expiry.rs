@@ -17,7 +17,12 @@ impl Producer {
             let is_idle = queue.batches.is_empty() && queue.in_flight.is_none();
             if is_idle {
                 self.idle.insert(place.clone(), std::mem::take(queue));
-            } else if has_cancelled || queue.batches.iter().any(|batch| batch.first_deadline <= now) {
+            } else if has_cancelled
+                || queue
+                    .batches
+                    .iter()
+                    .any(|batch| batch.first_deadline <= now)
+            {
                 due.push(place.clone());
             }
             !is_idle
@@ -25,7 +30,11 @@ impl Producer {
 
         for place in due {
             let mut at = 0;
-            while let Some(batch) = self.queues.get(&place).and_then(|queue| queue.batches.get(at)) {
+            while let Some(batch) = self
+                .queues
+                .get(&place)
+                .and_then(|queue| queue.batches.get(at))
+            {
                 let is_due = has_cancelled || batch.first_deadline <= now;
                 if !is_due || self.expire_batch(now, &place, at) == Some(true) {
                     at += 1;
@@ -42,8 +51,14 @@ impl Producer {
         let mut batch = queue.batches.remove(at)?;
 
         let may_be_stored = is_in_flight || batch.may_be_stored();
-        let outcome = if may_be_stored { RecordOutcome::Unknown } else { RecordOutcome::Failed };
-        let error = self.why_late(place, &batch, may_be_stored).at(place.0.as_str(), Some(place.1));
+        let outcome = if may_be_stored {
+            RecordOutcome::Unknown
+        } else {
+            RecordOutcome::Failed
+        };
+        let error = self
+            .why_late(place, &batch, may_be_stored)
+            .at(place.0.as_str(), Some(place.1));
         batch.first_deadline = batch.last_deadline;
         for part in batch.parts.iter_mut().filter(|part| !part.is_abandoned) {
             let deadline = self.sends.get(&part.call).map_or(now, |call| call.deadline);
@@ -53,7 +68,12 @@ impl Producer {
             }
             part.is_abandoned = true;
             batch.abandoned_bytes += part.bytes;
-            self.records_failed(part.call, &batch.origins[part.records.clone()], outcome, &error);
+            self.records_failed(
+                part.call,
+                &batch.origins[part.records.clone()],
+                outcome,
+                &error,
+            );
         }
 
         if batch.awaited_parts().next().is_none() {
@@ -72,26 +92,38 @@ impl Producer {
     }
 
     fn expire_unplaced(&mut self, now: Instant) {
-        while let Some((deadline, id)) = self.deadlines.first().copied().filter(|(at, _)| *at <= now) {
+        while let Some((deadline, id)) =
+            self.deadlines.first().copied().filter(|(at, _)| *at <= now)
+        {
             self.deadlines.remove(&(deadline, id));
             let not_sent = self.not_sent();
-            let Some(call) = self.sends.get_mut(&id) else { continue };
+            let Some(call) = self.sends.get_mut(&id) else {
+                continue;
+            };
             if let Some(first) = call.unplaced.pop_front() {
                 call.unplaced.clear();
                 let known = self.net.topic(&first.topic).and_then(|meta| meta.error);
                 let error = known.map_or(not_sent, |error| ClientError::protocol(error, None));
-                call.error.get_or_insert(error.at(first.topic.as_str(), None));
+                call.error
+                    .get_or_insert(error.at(first.topic.as_str(), None));
             }
             self.finish_if_done(id);
         }
 
-        while self.waiting.pop_front_if(|id| !self.sends.contains_key(id)).is_some() {
+        while self
+            .waiting
+            .pop_front_if(|id| !self.sends.contains_key(id))
+            .is_some()
+        {
             self.tried.count = self.tried.count.saturating_sub(1);
         }
     }
 
     fn why_late(&self, place: &Place, batch: &Batch, may_be_stored: bool) -> ClientError {
-        match batch.last_error.or(self.net.partition_error(&place.0, place.1)) {
+        match batch
+            .last_error
+            .or(self.net.partition_error(&place.0, place.1))
+        {
             Some(error) => {
                 let is_storage = error == ErrorCode::KafkaStorageError;
                 ClientError::protocol(error, batch.storage_fault.as_deref().filter(|_| is_storage))

@@ -13,8 +13,7 @@ use super::batch::Batch;
 use super::{Place, Producer};
 
 /// Brokers deny a producer id in the name of the cluster, although a permission on any topic is enough (KIP-679).
-const NEEDS_WRITE: &str =
-    "An idempotent producer needs Write on a topic, or IdempotentWrite on the cluster before Kafka 2.8.";
+const NEEDS_WRITE: &str = "An idempotent producer needs Write on a topic, or IdempotentWrite on the cluster before Kafka 2.8.";
 
 impl Producer {
     pub(super) fn needs_identity(&self) -> bool {
@@ -22,7 +21,11 @@ impl Producer {
         self.options.idempotent
             && self.transactions.is_none()
             && (self.reset || self.identity.is_none())
-            && self.queues.values().flat_map(|queue| &queue.batches).any(|batch| batch.acks == -1)
+            && self
+                .queues
+                .values()
+                .flat_map(|queue| &queue.batches)
+                .any(|batch| batch.acks == -1)
     }
 
     /// Requests a new producer id. Batches that may be in a log keep the old one, so no partition waits for another.
@@ -37,7 +40,11 @@ impl Producer {
             .with_producer_id(tabmq_protocol::messages::ProducerId(-1))
             .with_producer_epoch(-1);
         // All sends wait for the producer id, and any other broker can give one.
-        let timeout = self.options.client.request_timeout.min(Duration::from_secs(5));
+        let timeout = self
+            .options
+            .client
+            .request_timeout
+            .min(Duration::from_secs(5));
         self.init = Some(self.net.send_to_any(now, body.into(), 4, timeout));
     }
 
@@ -45,7 +52,10 @@ impl Producer {
         self.init = None;
         match result {
             Ok(Response::InitProducerId(body)) if body.error_code == 0 => {
-                self.identity = Some((ProducerId(body.producer_id.0), ProducerEpoch(body.producer_epoch)));
+                self.identity = Some((
+                    ProducerId(body.producer_id.0),
+                    ProducerEpoch(body.producer_epoch),
+                ));
                 self.reset = false;
                 self.idle.clear();
                 let places: Vec<Place> = self.queues.keys().cloned().collect();
@@ -54,7 +64,9 @@ impl Producer {
                 }
             }
             result => {
-                self.init_at = self.init_backoff.retry_at(now, Pace::REQUEST, self.net.salt());
+                self.init_at = self
+                    .init_backoff
+                    .retry_at(now, Pace::REQUEST, self.net.salt());
                 let failure = failure_of(&self.net, ApiKey::InitProducerId, &result);
                 if let Some(mut error) = failure.filter(|error| !error.retriable()) {
                     if error.code() == Some(ErrorCode::ClusterAuthorizationFailed) {
@@ -68,26 +80,35 @@ impl Producer {
 
     /// True if the batch is numbered with the producer id that new batches get.
     pub(super) fn has_current_id(&self, batch: &Batch) -> bool {
-        batch.producer.is_some_and(|(id, epoch, _)| self.identity == Some((id, epoch)))
+        batch
+            .producer
+            .is_some_and(|(id, epoch, _)| self.identity == Some((id, epoch)))
     }
 
     /// Gives the sequence number of a batch that has left its queue unacknowledged to the next one. If the records may be
     /// in the log, only pieces of the same batch can have it, and other records need a new producer id.
     pub(super) fn reuse_sequence(&mut self, place: &Place, batch: &Batch) {
         let has_current_id = self.has_current_id(batch);
-        let Some(queue) = self.queues.get_mut(place) else { return };
+        let Some(queue) = self.queues.get_mut(place) else {
+            return;
+        };
         if let Some((.., sequence)) = batch.producer.filter(|_| has_current_id) {
             queue.next_sequence = sequence;
         }
 
-        let has_pieces = queue.batches.front().is_some_and(|front| front.split_from_unknown);
+        let has_pieces = queue
+            .batches
+            .front()
+            .is_some_and(|front| front.split_from_unknown);
         let is_numbered = self.options.idempotent && batch.acks == -1;
         self.reset |= is_numbered && batch.may_be_stored() && !has_pieces;
     }
 
     /// Starts sequence numbers at 0 for a new producer id. A batch that may already be in a log must not be sent under it.
     fn restart_sequence(&mut self, place: &Place) {
-        let Some(queue) = self.queues.get_mut(place) else { return };
+        let Some(queue) = self.queues.get_mut(place) else {
+            return;
+        };
         queue.next_sequence = 0;
 
         let in_flight = queue.batches_in_flight();
@@ -104,9 +125,15 @@ impl Producer {
         }
 
         for batch in lost {
-            let message =
-                coded!("beganAnew", "The outcome is not known, and the producer had to begin anew.");
-            self.fail_calls(place, &batch, ClientError::of(FailureKind::Timeout, message));
+            let message = coded!(
+                "beganAnew",
+                "The outcome is not known, and the producer had to begin anew."
+            );
+            self.fail_calls(
+                place,
+                &batch,
+                ClientError::of(FailureKind::Timeout, message),
+            );
         }
     }
 }

@@ -34,7 +34,8 @@ use tabmq_protocol::{ErrorCode, Wire};
 use super::net::{Backoff, Net, PartitionMeta, Tag};
 use super::partitioner::Partitioner;
 use super::{
-    CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, Outbox, not_before,
+    CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, Outbox,
+    not_before,
 };
 use batch::Batch;
 use rerouting::Route;
@@ -210,7 +211,10 @@ struct Queue {
 impl Queue {
     /// 1 or 0. The batch of the request in flight may have expired; then an unsent one is first.
     fn batches_in_flight(&self) -> usize {
-        usize::from(self.in_flight.is_some() && self.batches.front().is_some_and(|front| front.attempts > 0))
+        usize::from(
+            self.in_flight.is_some()
+                && self.batches.front().is_some_and(|front| front.attempts > 0),
+        )
     }
 }
 
@@ -314,7 +318,9 @@ impl Client for Producer {
             let call = self.closing.take();
             self.closed = true;
             self.net.close();
-            self.out.replies.extend(call.map(|id| (id, Ok(ProducerReply::Closed))));
+            self.out
+                .replies
+                .extend(call.map(|id| (id, Ok(ProducerReply::Closed))));
         }
     }
 
@@ -347,9 +353,19 @@ impl Producer {
         Self::of_parts(options, seed, wire, BatchBuilder::build_uncompressed)
     }
 
-    fn of_parts(options: ProducerOptions, seed: u64, wire: Wire, build: fn(&BatchBuilder) -> Bytes) -> Self {
+    fn of_parts(
+        options: ProducerOptions,
+        seed: u64,
+        wire: Wire,
+        build: fn(&BatchBuilder) -> Bytes,
+    ) -> Self {
         let client = options.client.clone();
-        let mut net = Net::with_wire(client.client_id, client.bootstrap, client.request_timeout, wire);
+        let mut net = Net::with_wire(
+            client.client_id,
+            client.bootstrap,
+            client.request_timeout,
+            wire,
+        );
         if !options.create_topics {
             net.forbid_creation();
         }
@@ -391,37 +407,64 @@ impl Producer {
 
     fn call(&mut self, now: Instant, id: CallId, call: ProducerCall) {
         if self.closed || self.closing.is_some() {
-            let error =
-                ClientError::of(FailureKind::Closed, coded!("clientClosed", "The producer is closed."));
+            let error = ClientError::of(
+                FailureKind::Closed,
+                coded!("clientClosed", "The producer is closed."),
+            );
             return self.out.reply(id, Err(error));
         }
         match call {
             ProducerCall::Send { acks, .. } if !(-1..=1).contains(&acks) => {
-                let error = ClientError::new(FailureKind::Invalid, format!("acks: {acks} is not -1, 0 or 1"));
+                let error = ClientError::new(
+                    FailureKind::Invalid,
+                    format!("acks: {acks} is not -1, 0 or 1"),
+                );
                 self.out.reply(id, Err(error));
             }
             ProducerCall::Send { .. }
-                if self.transactions.as_ref().is_some_and(|txns| txns.refuses().is_some()) =>
+                if self
+                    .transactions
+                    .as_ref()
+                    .is_some_and(|txns| txns.refuses().is_some()) =>
             {
                 let refused = self.transactions.as_ref().and_then(Transactions::refuses);
-                self.out.replies.extend(refused.map(|error| (id, Err(error))));
+                self.out
+                    .replies
+                    .extend(refused.map(|error| (id, Err(error))));
             }
             ProducerCall::Begin => self.begin_transaction(now, id),
-            ProducerCall::SendOffsets { group, member, offsets } => {
+            ProducerCall::SendOffsets {
+                group,
+                member,
+                offsets,
+            } => {
                 self.send_offsets(now, id, group, member, offsets);
             }
             ProducerCall::End { commit } => self.end_transaction(now, id, commit),
-            ProducerCall::Send { topics, acks, compression, timeout } => {
-                let timeout =
-                    timeout.unwrap_or(self.options.delivery_timeout).min(self.options.delivery_timeout);
+            ProducerCall::Send {
+                topics,
+                acks,
+                compression,
+                timeout,
+            } => {
+                let timeout = timeout
+                    .unwrap_or(self.options.delivery_timeout)
+                    .min(self.options.delivery_timeout);
                 let mut unplaced = VecDeque::with_capacity(topics.len());
                 let mut count = 0;
-                for (topic, records) in topics.into_iter().filter(|(_, records)| !records.is_empty()) {
+                for (topic, records) in topics
+                    .into_iter()
+                    .filter(|(_, records)| !records.is_empty())
+                {
                     self.net.forget_refusal(&topic);
                     self.net.want_topic(now, &topic);
                     let index = count;
                     count += records.len();
-                    unplaced.push_back(Unplaced { topic, index, records: records.into() });
+                    unplaced.push_back(Unplaced {
+                        topic,
+                        index,
+                        records: records.into(),
+                    });
                 }
 
                 let call = SendCall {
@@ -444,7 +487,8 @@ impl Producer {
             ProducerCall::Partitions(topic) => {
                 self.net.forget_refusal(&topic);
                 self.net.want_topic(now, &topic);
-                self.counts.insert(id, (topic, now + self.options.client.request_timeout));
+                self.counts
+                    .insert(id, (topic, now + self.options.client.request_timeout));
             }
             ProducerCall::Close => {
                 self.closing = Some(id);
@@ -461,49 +505,88 @@ impl Producer {
 
     /// What has waited longest for its ack, and why; none when all is acked.
     pub fn delay(&self, now: Instant) -> Option<Delay> {
-        let batches = self.queues.iter().filter_map(|((topic, partition), queue)| {
-            let front = queue.batches.front()?;
-            let error = front.last_error.or(self.net.partition_error(topic, *partition));
-            Some((front.created_at, topic, Some(*partition), error))
-        });
+        let batches = self
+            .queues
+            .iter()
+            .filter_map(|((topic, partition), queue)| {
+                let front = queue.batches.front()?;
+                let error = front
+                    .last_error
+                    .or(self.net.partition_error(topic, *partition));
+                Some((front.created_at, topic, Some(*partition), error))
+            });
         let unplaced = self.waiting.iter().filter_map(|id| {
             let call = self.sends.get(id)?;
             let topic = &call.unplaced.front()?.topic;
-            Some((call.called_at, topic, None, self.net.topic(topic).and_then(|meta| meta.error)))
+            Some((
+                call.called_at,
+                topic,
+                None,
+                self.net.topic(topic).and_then(|meta| meta.error),
+            ))
         });
-        let (since, topic, partition, error) = batches.chain(unplaced).min_by_key(|(since, ..)| *since)?;
-        Some(Delay { topic: topic.clone(), partition, waited: now.since(since), error })
+        let (since, topic, partition, error) =
+            batches.chain(unplaced).min_by_key(|(since, ..)| *since)?;
+        Some(Delay {
+            topic: topic.clone(),
+            partition,
+            waited: now.since(since),
+            error,
+        })
     }
 
     fn next_deadline(&self) -> Option<Instant> {
         let mut next = self.net.next_deadline();
         for queue in self.queues.values() {
-            let Some(front) = queue.batches.front() else { continue };
-            next = earliest(next, queue.batches.iter().map(|batch| batch.first_deadline).min());
+            let Some(front) = queue.batches.front() else {
+                continue;
+            };
+            next = earliest(
+                next,
+                queue.batches.iter().map(|batch| batch.first_deadline).min(),
+            );
             if queue.in_flight.is_none() {
                 let lingers = front.attempts == 0 && !self.is_full(queue);
                 // The pause may be left over from a batch that has failed or was rebuilt.
-                let ready = queue.retry_at.max(lingers.then(|| front.created_at + self.options.linger));
+                let ready = queue
+                    .retry_at
+                    .max(lingers.then(|| front.created_at + self.options.linger));
                 // A batch that is ready but not sent waits for metadata or a producer id, whose arrival starts the next
                 // turn.
                 next = earliest(next, ready.filter(|at| *at > self.now));
             }
         }
         next = earliest(next, self.deadlines.first().map(|(at, _)| *at));
-        next = earliest(next, self.counts.values().map(|(_, deadline)| *deadline).min());
-        next = earliest(next, self.transactions.as_ref().and_then(Transactions::next_deadline));
+        next = earliest(
+            next,
+            self.counts.values().map(|(_, deadline)| *deadline).min(),
+        );
+        next = earliest(
+            next,
+            self.transactions
+                .as_ref()
+                .and_then(Transactions::next_deadline),
+        );
         let init = self.needs_identity() && self.init.is_none();
-        earliest(next, init.then_some(self.init_at).filter(|at| *at > self.now))
+        earliest(
+            next,
+            init.then_some(self.init_at).filter(|at| *at > self.now),
+        )
     }
 
     fn answer_counts(&mut self, now: Instant) {
         let mut answered = Vec::new();
         for (id, (topic, deadline)) in &self.counts {
             let meta = self.net.topic(topic);
-            let fatal = meta.and_then(|meta| meta.error).filter(|error| !error.is_retriable());
+            let fatal = meta
+                .and_then(|meta| meta.error)
+                .filter(|error| !error.is_retriable());
             match (meta.filter(|meta| !meta.partitions.is_empty()), fatal) {
                 (_, Some(error)) => {
-                    answered.push((*id, Err(ClientError::protocol(error, None).at(topic.as_str(), None))));
+                    answered.push((
+                        *id,
+                        Err(ClientError::protocol(error, None).at(topic.as_str(), None)),
+                    ));
                 }
                 (None, None) if *deadline <= now => {
                     let error = ClientError::of(

@@ -38,7 +38,10 @@ impl Producer {
         let metadata = self.net.metadata_version();
         if self.tried.metadata != metadata {
             self.fail_refused_topics();
-            self.tried = Tried { metadata, ..Tried::default() };
+            self.tried = Tried {
+                metadata,
+                ..Tried::default()
+            };
         }
         // A call never overtakes an earlier call to the same topic.
         let mut blocked = take(&mut self.tried.topics);
@@ -53,8 +56,15 @@ impl Producer {
 
     /// The topics that calls wait for. A topic may come several times.
     fn awaited_topics(&self) -> impl Iterator<Item = &TopicName> {
-        let batched = self.queues.iter().filter(|(_, queue)| !queue.batches.is_empty());
-        let awaited = self.tried.topics.iter().chain(self.counts.values().map(|(topic, _)| topic));
+        let batched = self
+            .queues
+            .iter()
+            .filter(|(_, queue)| !queue.batches.is_empty());
+        let awaited = self
+            .tried
+            .topics
+            .iter()
+            .chain(self.counts.values().map(|(topic, _)| topic));
         awaited.chain(batched.map(|((topic, _), _)| topic))
     }
 
@@ -69,9 +79,16 @@ impl Producer {
     /// The topics that calls wait for, and that do not exist. A topic may come several times.
     pub fn unknown_topics(&self) -> impl Iterator<Item = &TopicName> {
         // With ZooKeeper, a topic that is to be created has the second code.
-        let unknown = [ErrorCode::UnknownTopicOrPartition, ErrorCode::LeaderNotAvailable].map(Some);
-        self.awaited_topics()
-            .filter(move |topic| self.net.topic(topic).is_some_and(|meta| unknown.contains(&meta.error)))
+        let unknown = [
+            ErrorCode::UnknownTopicOrPartition,
+            ErrorCode::LeaderNotAvailable,
+        ]
+        .map(Some);
+        self.awaited_topics().filter(move |topic| {
+            self.net
+                .topic(topic)
+                .is_some_and(|meta| unknown.contains(&meta.error))
+        })
     }
 
     /// Fails the calls that wait for a topic which can't be created. Their records for that topic are never sent.
@@ -80,17 +97,23 @@ impl Producer {
             let before = call.unplaced.len();
             call.unplaced.retain(|unplaced| unplaced.topic != *topic);
             if call.unplaced.len() < before {
-                call.error = Some(ClientError::protocol(error, Some(message)).at(topic.as_str(), None));
+                call.error =
+                    Some(ClientError::protocol(error, Some(message)).at(topic.as_str(), None));
             }
         }
         self.counts.retain(|id, (name, _)| {
             if name == topic {
-                self.out
-                    .reply(*id, Err(ClientError::protocol(error, Some(message)).at(topic.as_str(), None)));
+                self.out.reply(
+                    *id,
+                    Err(ClientError::protocol(error, Some(message)).at(topic.as_str(), None)),
+                );
             }
             name != topic
         });
-        self.fail_unsent(self.places_of(topic), &ClientError::protocol(error, Some(message)));
+        self.fail_unsent(
+            self.places_of(topic),
+            &ClientError::protocol(error, Some(message)),
+        );
         self.net.do_not_create(topic);
         // The next turn looks at all waiting calls again, and ends those without records.
         self.tried = Tried::default();
@@ -98,27 +121,36 @@ impl Producer {
 
     /// True if all records of the call are in batches.
     fn place_call(&mut self, now: Instant, id: CallId, blocked: &mut SortedSet<TopicName>) -> bool {
-        let Some(mut call) = self.sends.remove(&id) else { return true };
+        let Some(mut call) = self.sends.remove(&id) else {
+            return true;
+        };
         let is_first_attempt = !self.deadlines.contains(&(call.deadline, id));
         let mut left = VecDeque::new();
         while let Some(mut unplaced) = call.unplaced.pop_front() {
             let topic = &unplaced.topic;
             let usable = match self.net.topic(topic) {
                 Some(meta) => match meta.error {
-                    Some(error) if !error.is_retriable() || self.stays_unknown(now, &call, error) => {
+                    Some(error)
+                        if !error.is_retriable() || self.stays_unknown(now, &call, error) =>
+                    {
                         let error = ClientError::protocol(error, None).to(ApiKey::Metadata);
                         call.error = Some(error.at(topic.as_str(), None));
                         continue;
                     }
                     Some(_) => None,
-                    None => i32::try_from(meta.partitions.len()).ok().filter(|count| *count > 0),
+                    None => i32::try_from(meta.partitions.len())
+                        .ok()
+                        .filter(|count| *count > 0),
                 },
                 None => None,
             };
             let is_known = usable.is_some();
             let usable = usable.filter(|count| {
                 now >= call.taken_at + NEW_PARTITION_WAIT
-                    || unplaced.records.iter().all(|record| record.partition < Some(*count))
+                    || unplaced
+                        .records
+                        .iter()
+                        .all(|record| record.partition < Some(*count))
             });
             match usable {
                 // The metadata is older than the call, and the partition may be new.
@@ -159,17 +191,26 @@ impl Producer {
         now: Instant,
         id: CallId,
         call: &mut SendCall,
-        Unplaced { topic, index, records }: &mut Unplaced,
+        Unplaced {
+            topic,
+            index,
+            records,
+        }: &mut Unplaced,
         partitions: i32,
     ) {
         if !self.routes.contains_key(topic)
             && let Some(meta) = self.net.topic(topic)
         {
-            self.routes.insert(topic.clone(), Route::new(&self.net, &self.unreachable, topic, meta));
+            self.routes.insert(
+                topic.clone(),
+                Route::new(&self.net, &self.unreachable, topic, meta),
+            );
         }
 
         let timestamp = self.net.skew().date(call.called_at).as_timestamp();
-        while let Some(mut record) = records.pop_front_if(|_| self.buffered < self.options.buffer_bytes) {
+        while let Some(mut record) =
+            records.pop_front_if(|_| self.buffered < self.options.buffer_bytes)
+        {
             record.timestamp.get_or_insert(timestamp);
             let routing = match (record.partition, &record.key) {
                 (Some(_), _) => Routing::Explicit,
@@ -177,11 +218,28 @@ impl Producer {
                 (None, None) => Routing::Keyless,
             };
             self.serial += 1;
-            let origin = Origin { index: *index, serial: self.serial, routing };
+            let origin = Origin {
+                index: *index,
+                serial: self.serial,
+                routing,
+            };
             *index += 1;
 
-            let place = (topic.clone(), self.choose_partition(topic, partitions, &record));
-            self.place_entry(now, call, place, partitions, &Entry { call: id, origin, record });
+            let place = (
+                topic.clone(),
+                self.choose_partition(topic, partitions, &record),
+            );
+            self.place_entry(
+                now,
+                call,
+                place,
+                partitions,
+                &Entry {
+                    call: id,
+                    origin,
+                    record,
+                },
+            );
         }
         self.tried.lacked_room |= !records.is_empty();
     }
@@ -197,7 +255,9 @@ impl Producer {
             (None, Some(key)) => partition_of_key(key, partitions),
             (None, None) => self.routes.get_mut(topic).map_or(0, |route| {
                 let partition = route.spread.next(self.options.partitioner, &mut self.rng);
-                route.spread.count(size_at_most(record), self.options.batch_bytes);
+                route
+                    .spread
+                    .count(size_at_most(record), self.options.batch_bytes);
                 partition
             }),
         }
@@ -223,11 +283,18 @@ impl Producer {
             *last = entry.origin.serial.max(*last);
         }
 
-        let queue =
-            self.queues.entry(place.clone()).or_insert_with(|| self.idle.remove(&place).unwrap_or_default());
+        let queue = self
+            .queues
+            .entry(place.clone())
+            .or_insert_with(|| self.idle.remove(&place).unwrap_or_default());
         let fits = |batch: &Batch| {
             let size = batch.builder.size_in_bytes() + size;
-            let continues_call = || batch.parts.first().is_some_and(|part| part.call == entry.call);
+            let continues_call = || {
+                batch
+                    .parts
+                    .first()
+                    .is_some_and(|part| part.call == entry.call)
+            };
             batch.acks == call.acks
                 && batch.compression() == call.compression
                 && batch.attempts == 0
@@ -241,12 +308,19 @@ impl Producer {
                 last.builder = last.builder.clone();
             }
             let transactional = self.transactions.is_some();
-            let options =
-                BatchOptions { compression: call.compression, transactional, ..BatchOptions::default() };
-            queue.batches.push_back(Batch::new(options, call.acks, now, call.deadline));
+            let options = BatchOptions {
+                compression: call.compression,
+                transactional,
+                ..BatchOptions::default()
+            };
+            queue
+                .batches
+                .push_back(Batch::new(options, call.acks, now, call.deadline));
         }
 
-        let Some(batch) = queue.batches.back_mut() else { return };
+        let Some(batch) = queue.batches.back_mut() else {
+            return;
+        };
         batch.first_deadline = batch.first_deadline.min(call.deadline);
         batch.last_deadline = batch.last_deadline.max(call.deadline);
         self.buffered += batch.push(entry);
@@ -257,11 +331,19 @@ impl Producer {
 /// Why a record of `size` bytes can't be sent to this partition.
 fn refusal(partition: i32, partitions: i32, size: usize) -> Option<ClientError> {
     if !(0..partitions).contains(&partition) {
-        return Some(ClientError::protocol(ErrorCode::UnknownTopicOrPartition, None));
+        return Some(ClientError::protocol(
+            ErrorCode::UnknownTopicOrPartition,
+            None,
+        ));
     }
     (size > RECORD_BYTES_MAX).then(|| {
         let max = RECORD_BYTES_MAX;
-        let message = coded!("recordTooLarge", "The record has {size} bytes; the limit is {max}.", size, max);
+        let message = coded!(
+            "recordTooLarge",
+            "The record has {size} bytes; the limit is {max}.",
+            size,
+            max
+        );
         ClientError::of(FailureKind::Protocol(ErrorCode::MessageTooLarge), message)
     })
 }

@@ -28,21 +28,27 @@ pub(super) struct Route {
 
 impl Route {
     pub fn new(net: &Net, unreachable: &[BrokerId], topic: &TopicName, meta: &TopicMeta) -> Self {
-        let mut route = Self { id: meta.id, ..Self::default() };
+        let mut route = Self {
+            id: meta.id,
+            ..Self::default()
+        };
         route.update(net, unreachable, topic, meta);
         route
     }
 
     fn update(&mut self, net: &Net, unreachable: &[BrokerId], topic: &TopicName, meta: &TopicMeta) {
         let all = 0..meta.partitions.len() as i32;
-        let mut available: Vec<i32> =
-            all.clone().filter(|partition| is_available(net, unreachable, topic, *partition)).collect();
+        let mut available: Vec<i32> = all
+            .clone()
+            .filter(|partition| is_available(net, unreachable, topic, *partition))
+            .collect();
         if available.is_empty() {
             available.extend(all);
         }
 
         self.spread.choose_among(available);
-        self.last_serials.resize(meta.partitions.len().max(self.last_serials.len()), 0);
+        self.last_serials
+            .resize(meta.partitions.len().max(self.last_serials.len()), 0);
     }
 
     /// True if the topic was deleted and created again. Brokers before Kafka 2.8 have no topic ids.
@@ -52,7 +58,8 @@ impl Route {
 }
 
 fn is_available(net: &Net, unreachable: &[BrokerId], topic: &TopicName, partition: i32) -> bool {
-    net.leader(topic, partition).is_some_and(|leader| !unreachable.contains(&leader))
+    net.leader(topic, partition)
+        .is_some_and(|leader| !unreachable.contains(&leader))
 }
 
 impl Producer {
@@ -70,7 +77,8 @@ impl Producer {
         }
 
         let is_stranded = |(topic, partition): &&Place| {
-            !is_available(&self.net, &self.unreachable, topic, *partition) && !self.recreated.contains(topic)
+            !is_available(&self.net, &self.unreachable, topic, *partition)
+                && !self.recreated.contains(topic)
         };
         let stranded: Vec<Place> = self.queues.keys().filter(is_stranded).cloned().collect();
         for places in stranded.chunk_by(|one, next| one.0 == next.0) {
@@ -82,11 +90,16 @@ impl Producer {
         let mut deleted = Vec::new();
         self.recreated.clear();
         for (topic, route) in &mut self.routes {
-            let Some(meta) = self.net.topic(topic) else { continue };
+            let Some(meta) = self.net.topic(topic) else {
+                continue;
+            };
             let is_missing = meta.error == Some(ErrorCode::UnknownTopicOrPartition);
             route.missing_since = route.missing_since.or(Some(now)).filter(|_| is_missing);
 
-            if route.missing_since.is_some_and(|since| since + UNKNOWN_TOPIC_WAIT <= now) {
+            if route
+                .missing_since
+                .is_some_and(|since| since + UNKNOWN_TOPIC_WAIT <= now)
+            {
                 deleted.push(topic.clone());
             } else if meta.error.is_some() || meta.partitions.is_empty() {
                 continue;
@@ -106,19 +119,38 @@ impl Producer {
     }
 
     pub(super) fn places_of(&self, topic: &TopicName) -> Vec<Place> {
-        let from_topic = self.queues.range((topic.clone(), 0)..).map(|(place, _)| place);
-        from_topic.take_while(|place| place.0 == *topic).cloned().collect()
+        let from_topic = self
+            .queues
+            .range((topic.clone(), 0)..)
+            .map(|(place, _)| place);
+        from_topic
+            .take_while(|place| place.0 == *topic)
+            .cloned()
+            .collect()
     }
 
     /// Partitions the waiting records of a topic anew. Until its requests in flight have ended, nothing is placed or sent
     /// for the topic, so that the records of each key stay in order.
     fn follow_recreation(&mut self, now: Instant, topic: &TopicName) {
         let places = self.places_of(topic);
-        let is_busy = |place| self.queues.get(place).is_some_and(|queue| queue.batches_in_flight() > 0);
-        let Some(meta) = self.net.topic(topic).filter(|_| !places.iter().any(is_busy)) else { return };
+        let is_busy = |place| {
+            self.queues
+                .get(place)
+                .is_some_and(|queue| queue.batches_in_flight() > 0)
+        };
+        let Some(meta) = self
+            .net
+            .topic(topic)
+            .filter(|_| !places.iter().any(is_busy))
+        else {
+            return;
+        };
 
         let partitions = meta.partitions.len() as i32;
-        self.routes.insert(topic.clone(), Route::new(&self.net, &self.unreachable, topic, meta));
+        self.routes.insert(
+            topic.clone(),
+            Route::new(&self.net, &self.unreachable, topic, meta),
+        );
         self.recreated.remove(topic);
         self.tried = Tried::default();
 
@@ -130,8 +162,14 @@ impl Producer {
         }
 
         let entries = self.take_entries(&places, None);
-        let gone = places.into_iter().filter(|(_, partition)| *partition >= partitions).collect();
-        self.fail_unsent(gone, &ClientError::protocol(ErrorCode::UnknownTopicOrPartition, None));
+        let gone = places
+            .into_iter()
+            .filter(|(_, partition)| *partition >= partitions)
+            .collect();
+        self.fail_unsent(
+            gone,
+            &ClientError::protocol(ErrorCode::UnknownTopicOrPartition, None),
+        );
         for entry in entries {
             let partition = self.choose_partition(topic, partitions, &entry.record);
             self.place_again(now, (topic.clone(), partition), partitions, &entry);
@@ -153,13 +191,18 @@ impl Producer {
         for entry in self.take_entries(stranded, Some(last_serial(route, fallback))) {
             let chosen = self.choose_partition(topic, partitions, &entry.record);
             let route = self.routes.get(topic);
-            let keeps_order = route.is_some_and(|route| last_serial(route, chosen) < entry.origin.serial);
+            let keeps_order =
+                route.is_some_and(|route| last_serial(route, chosen) < entry.origin.serial);
             let partition = if keeps_order { chosen } else { fallback };
             self.place_again(now, (topic.clone(), partition), partitions, &entry);
         }
 
-        let overdue =
-            Vec::from_iter(stranded.iter().filter(|place| self.lacks_leader_for_long(now, place)).cloned());
+        let overdue = Vec::from_iter(
+            stranded
+                .iter()
+                .filter(|place| self.lacks_leader_for_long(now, place))
+                .cloned(),
+        );
         for entry in self.take_entries(&overdue, Some(0)) {
             let partition = self.choose_partition(topic, partitions, &entry.record);
             self.place_again(now, (topic.clone(), partition), partitions, &entry);
@@ -168,7 +211,10 @@ impl Producer {
     }
 
     fn lacks_leader_for_long(&self, now: Instant, place: &Place) -> bool {
-        let oldest = self.queues.get(place).and_then(|queue| queue.batches.front());
+        let oldest = self
+            .queues
+            .get(place)
+            .and_then(|queue| queue.batches.front());
         self.net.leader(&place.0, place.1).is_none()
             && oldest.is_some_and(|batch| batch.created_at + LEADER_WAIT <= now)
     }
@@ -177,19 +223,30 @@ impl Producer {
     /// those without a key that have a higher serial.
     fn take_entries(&mut self, places: &[Place], keyless_after: Option<u64>) -> Vec<Entry> {
         let is_wanted = |entry: &Entry| {
-            keyless_after
-                .is_none_or(|serial| entry.origin.routing == Routing::Keyless && entry.origin.serial > serial)
+            keyless_after.is_none_or(|serial| {
+                entry.origin.routing == Routing::Keyless && entry.origin.serial > serial
+            })
         };
 
         let mut taken = Vec::new();
         for place in places {
-            let Some(queue) = self.queues.get(place) else { continue };
+            let Some(queue) = self.queues.get(place) else {
+                continue;
+            };
             for at in (queue.batches_in_flight()..queue.batches.len()).rev() {
-                let batch = self.queues.get(place).and_then(|queue| queue.batches.get(at)).filter(|batch| {
-                    !batch.may_be_stored() && keyless_after.is_none_or(|serial| batch.last_keyless > serial)
-                });
-                let Some(entries) = batch.and_then(|batch| batch.entries(place.1)) else { continue };
-                let (wanted, kept): (Vec<Entry>, Vec<Entry>) = entries.into_iter().partition(is_wanted);
+                let batch = self
+                    .queues
+                    .get(place)
+                    .and_then(|queue| queue.batches.get(at))
+                    .filter(|batch| {
+                        !batch.may_be_stored()
+                            && keyless_after.is_none_or(|serial| batch.last_keyless > serial)
+                    });
+                let Some(entries) = batch.and_then(|batch| batch.entries(place.1)) else {
+                    continue;
+                };
+                let (wanted, kept): (Vec<Entry>, Vec<Entry>) =
+                    entries.into_iter().partition(is_wanted);
                 self.replace_batch(place, at, &[&kept]);
                 taken.extend(wanted);
             }
@@ -199,7 +256,9 @@ impl Producer {
     }
 
     fn place_again(&mut self, now: Instant, place: Place, partitions: i32, entry: &Entry) {
-        let Some(mut call) = self.sends.remove(&entry.call) else { return };
+        let Some(mut call) = self.sends.remove(&entry.call) else {
+            return;
+        };
         call.open_records -= 1;
         self.place_entry(now, &mut call, place, partitions, entry);
         self.sends.insert(entry.call, call);

@@ -23,7 +23,10 @@ const REQUEST_BYTES_MAX: usize = 1024 * 1024;
 impl Producer {
     pub(super) fn is_full(&self, queue: &Queue) -> bool {
         queue.batches.len() > 1
-            || queue.batches.front().is_some_and(|b| b.builder.size_in_bytes() >= self.options.batch_bytes)
+            || queue
+                .batches
+                .front()
+                .is_some_and(|b| b.builder.size_in_bytes() >= self.options.batch_bytes)
     }
 
     /// Sends every batch that is ready.
@@ -31,7 +34,9 @@ impl Producer {
         let mut ready: SortedMap<(BrokerId, i16), Vec<Place>> = SortedMap::new();
         let is_urgent = self.closing.is_some() || self.has_backlog || self.tried.lacked_room;
         for (place, queue) in &self.queues {
-            let Some(front) = queue.batches.front() else { continue };
+            let Some(front) = queue.batches.front() else {
+                continue;
+            };
             let leader = self.net.leader(&place.0, place.1);
             // A new leader gets the batch at once, without the pause after the previous leader's failure.
             let term = leader.map(|leader| (leader, self.net.leader_epoch(&place.0, place.1)));
@@ -46,15 +51,27 @@ impl Producer {
                 && front.created_at + self.options.linger > now;
             let numbered = self.options.idempotent && front.acks == -1;
             let nameless = numbered
-                && (self.identity.is_none() || self.reset && (front.producer.is_none() || front.refused));
+                && (self.identity.is_none()
+                    || self.reset && (front.producer.is_none() || front.refused));
             if waits || lingers || nameless {
                 continue;
             }
             match leader {
-                Some(_) if self.transactions.as_ref().is_some_and(|txns| txns.lacks(place)) => {}
-                Some(leader) => ready.entry((leader, front.acks)).or_default().push(place.clone()),
+                Some(_)
+                    if self
+                        .transactions
+                        .as_ref()
+                        .is_some_and(|txns| txns.lacks(place)) => {}
+                Some(leader) => ready
+                    .entry((leader, front.acks))
+                    .or_default()
+                    .push(place.clone()),
                 None => {
-                    if self.net.topic(&place.0).is_none_or(|topic| topic.error.is_some()) {
+                    if self
+                        .net
+                        .topic(&place.0)
+                        .is_none_or(|topic| topic.error.is_some())
+                    {
                         self.net.is_missing(&place.0);
                     }
                     self.net.refresh_soon(now);
@@ -71,7 +88,9 @@ impl Producer {
         let mut size = 0;
         let mut patience = Duration::ZERO;
         for place in places {
-            let Some((bytes, deadline)) = self.seal(&place) else { continue };
+            let Some((bytes, deadline)) = self.seal(&place) else {
+                continue;
+            };
             if size + bytes.len() > REQUEST_BYTES_MAX && !request.is_empty() {
                 self.send_request(now, leader, acks, std::mem::take(&mut request), patience);
                 size = 0;
@@ -120,11 +139,15 @@ impl Producer {
         let mut topics: SortedMap<TopicName, Vec<PartitionProduceData>> = SortedMap::new();
         let places: Vec<Place> = batches.iter().map(|(place, _)| place.clone()).collect();
         for ((topic, partition), bytes) in batches {
-            let data = PartitionProduceData::default().with_index(partition).with_records(Some(bytes));
+            let data = PartitionProduceData::default()
+                .with_index(partition)
+                .with_records(Some(bytes));
             topics.entry(topic).or_default().push(data);
         }
         let topics = topics.into_iter().map(|(topic, data)| {
-            TopicProduceData::default().with_name(wire_topic(topic.as_str())).with_partition_data(data)
+            TopicProduceData::default()
+                .with_name(wire_topic(topic.as_str()))
+                .with_partition_data(data)
         });
         let patience = patience.min(self.options.client.request_timeout);
         let mut version_max = PRODUCE_VERSION_MAX;
@@ -139,7 +162,14 @@ impl Producer {
             .with_topic_data(topics.collect());
         // The broker answers within its own timeout; this longer one is for a broker that does not answer at all.
         let timeout = patience + Duration::from_millis(500);
-        let tag = self.net.send(now, leader, Lane::Produce, body.into(), version_max, timeout);
+        let tag = self.net.send(
+            now,
+            leader,
+            Lane::Produce,
+            body.into(),
+            version_max,
+            timeout,
+        );
         for place in &places {
             if let Some(queue) = self.queues.get_mut(place) {
                 queue.in_flight = Some(tag);

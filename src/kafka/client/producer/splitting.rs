@@ -16,18 +16,31 @@ use super::{Place, Producer};
 /// True if a broker refuses a batch with this error for its size, or for one of its records.
 pub(super) fn is_about_content(error: ErrorCode) -> bool {
     use ErrorCode::{InvalidRecord, InvalidTimestamp, MessageTooLarge, RecordListTooLarge};
-    matches!(error, MessageTooLarge | RecordListTooLarge | InvalidRecord | InvalidTimestamp)
+    matches!(
+        error,
+        MessageTooLarge | RecordListTooLarge | InvalidRecord | InvalidTimestamp
+    )
 }
 
 /// The topic's limit for a batch, which only tabmq's brokers name in their refusal.
 fn size_limit_in(message: &str) -> Option<usize> {
-    message.split_once("max.message.bytes is ")?.1.strip_suffix('.')?.parse().ok()
+    message
+        .split_once("max.message.bytes is ")?
+        .1
+        .strip_suffix('.')?
+        .parse()
+        .ok()
 }
 
 impl Producer {
     /// Replaces a partition's refused batch with smaller ones. `None` if the batch must fail.
     pub(super) fn split_refused(&mut self, place: &Place, message: Option<&str>) -> Option<()> {
-        let batch = self.queues.get(place)?.batches.front().filter(|batch| batch.attempts > 0)?;
+        let batch = self
+            .queues
+            .get(place)?
+            .batches
+            .front()
+            .filter(|batch| batch.attempts > 0)?;
         let keeps_sequence = !self.reset && !batch.split_from_unknown && self.has_current_id(batch);
         if batch.unknown && batch.producer.is_some() && !keeps_sequence {
             return None;
@@ -36,13 +49,21 @@ impl Producer {
         let entries = batch.entries(place.1)?;
         // Programs expect that a call with a bad record stores nothing of its batch, so one call is split only if that
         // lets all its records pass.
-        let all_fit =
-            |limit| entries.iter().all(|entry| BATCH_HEADER_BYTES + size_at_most(&entry.record) <= limit);
-        let parts: Vec<usize> = batch.awaited_parts().map(|part| part.records.len()).collect();
+        let all_fit = |limit| {
+            entries
+                .iter()
+                .all(|entry| BATCH_HEADER_BYTES + size_at_most(&entry.record) <= limit)
+        };
+        let parts: Vec<usize> = batch
+            .awaited_parts()
+            .map(|part| part.records.len())
+            .collect();
         let cut = match parts[..] {
             // The cause may be among the abandoned records.
             _ if batch.abandoned_bytes > 0 => 0,
-            [records] if records > 1 && message.and_then(size_limit_in).is_some_and(all_fit) => records / 2,
+            [records] if records > 1 && message.and_then(size_limit_in).is_some_and(all_fit) => {
+                records / 2
+            }
             [] | [_] => return None,
             _ => parts[..parts.len() / 2].iter().sum(),
         };
@@ -54,7 +75,10 @@ impl Producer {
 
     /// Leaves the abandoned records out of a batch that is not in flight, unless a broker may have it.
     pub(super) fn drop_abandoned(&mut self, place: &Place, at: usize) {
-        let batch = self.queues.get(place).and_then(|queue| queue.batches.get(at));
+        let batch = self
+            .queues
+            .get(place)
+            .and_then(|queue| queue.batches.get(at));
         let batch = batch.filter(|batch| batch.abandoned_bytes > 0 && !batch.unknown);
         if let Some(entries) = batch.and_then(|batch| batch.entries(place.1)) {
             self.replace_batch(place, at, &[&entries]);
@@ -63,8 +87,12 @@ impl Producer {
 
     /// Replaces a batch with one for each of the `pieces` that has records.
     pub(super) fn replace_batch(&mut self, place: &Place, at: usize, pieces: &[&[Entry]]) {
-        let Some(queue) = self.queues.get_mut(place) else { return };
-        let Some(whole) = queue.batches.remove(at) else { return };
+        let Some(queue) = self.queues.get_mut(place) else {
+            return;
+        };
+        let Some(whole) = queue.batches.remove(at) else {
+            return;
+        };
 
         for entries in pieces.iter().rev().filter(|entries| !entries.is_empty()) {
             let piece = whole.rebuilt(entries);

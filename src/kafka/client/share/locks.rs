@@ -41,8 +41,16 @@ impl Locks {
 
     fn index_of(&self, delivery: u64) -> Option<usize> {
         let at = usize::try_from(delivery.checked_sub(self.all.front()?.delivery)?).ok();
-        let without_gaps = at.filter(|at| self.all.get(*at).is_some_and(|lock| lock.delivery == delivery));
-        without_gaps.or_else(|| self.all.binary_search_by_key(&delivery, |lock| lock.delivery).ok())
+        let without_gaps = at.filter(|at| {
+            self.all
+                .get(*at)
+                .is_some_and(|lock| lock.delivery == delivery)
+        });
+        without_gaps.or_else(|| {
+            self.all
+                .binary_search_by_key(&delivery, |lock| lock.delivery)
+                .ok()
+        })
     }
 
     pub fn get(&self, delivery: u64) -> Option<&Lock> {

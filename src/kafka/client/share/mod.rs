@@ -30,7 +30,8 @@ use super::coordinator::{Coordinator, KeyType, Turn};
 use super::membership::{Event, HostState, Incremental, MemberOptions, Membership};
 use super::net::{Net, Tag};
 use super::{
-    CallId, Client, ClientError, ClientInput, ClientOutput, FailureKind, NetError, Outbox, not_before,
+    CallId, Client, ClientError, ClientInput, ClientOutput, FailureKind, NetError, Outbox,
+    not_before,
 };
 use sessions::Sessions;
 
@@ -94,7 +95,10 @@ impl Client for ShareConsumer {
             self.check_topics();
             self.coordinator.find(now, &mut self.net);
             self.in_group(now, |membership, turn| membership.check_metadata(turn));
-            let host = HostState { closing: self.closing.is_some(), ..HostState::default() };
+            let host = HostState {
+                closing: self.closing.is_some(),
+                ..HostState::default()
+            };
             self.in_group(now, |membership, turn| membership.act(turn, host));
         }
         self.hand_out(now);
@@ -106,8 +110,17 @@ impl Client for ShareConsumer {
             self.sessions.release(now, closing.handlers_are_late(now));
         }
         let none = Assignment::new();
-        let assigned = if self.closing.is_some() { &none } else { self.membership.assigned() };
-        self.sessions.act(now, &mut self.net, assigned, self.poll.is_some() && !self.crashed);
+        let assigned = if self.closing.is_some() {
+            &none
+        } else {
+            self.membership.assigned()
+        };
+        self.sessions.act(
+            now,
+            &mut self.net,
+            assigned,
+            self.poll.is_some() && !self.crashed,
+        );
         self.close_if_left(now);
         self.net.refresh_if_due(now);
     }
@@ -141,7 +154,11 @@ impl ShareConsumer {
             net,
             out: Outbox::default(),
             topics: SortedSet::new(),
-            coordinator: Coordinator::new(KeyType::Group, options.group_id.clone(), request_timeout),
+            coordinator: Coordinator::new(
+                KeyType::Group,
+                options.group_id.clone(),
+                request_timeout,
+            ),
             membership: Incremental::sharing(member, options.member_id.clone()),
             sessions: Sessions::new(options),
             poll: None,
@@ -175,7 +192,9 @@ impl ShareConsumer {
 
     fn crash(&mut self, error: ClientError) {
         if !std::mem::replace(&mut self.crashed, true) {
-            self.out.events.push_back(ConsumerEvent::Crashed(self.coordinator.name_in(error)));
+            self.out
+                .events
+                .push_back(ConsumerEvent::Crashed(self.coordinator.name_in(error)));
         }
     }
 
@@ -183,7 +202,10 @@ impl ShareConsumer {
         if self.checked.replace(self.net.metadata_version()) == self.checked {
             return;
         }
-        let refusal = self.topics.iter().find_map(|topic| self.net.topic_refusal(topic));
+        let refusal = self
+            .topics
+            .iter()
+            .find_map(|topic| self.net.topic_refusal(topic));
         if let Some(error) = refusal {
             self.crash(error);
         }
@@ -191,14 +213,19 @@ impl ShareConsumer {
 
     fn call(&mut self, now: Instant, id: CallId, call: ShareCall) {
         // Handlers may finish their records while the consumer closes.
-        let finishes = matches!(call, ShareCall::Finish { .. } | ShareCall::Acknowledge { .. });
+        let finishes = matches!(
+            call,
+            ShareCall::Finish { .. } | ShareCall::Acknowledge { .. }
+        );
         if self.closed || (self.closing.is_some() && !finishes) {
             return self.out.reply(id, Err(closed()));
         }
         match call {
             ShareCall::Finish { delivery, outcome } => self.sessions.finish(now, delivery, outcome),
             ShareCall::Acknowledge { delivery, outcome } => {
-                return self.sessions.acknowledge(now, delivery, outcome, id, &mut self.out);
+                return self
+                    .sessions
+                    .acknowledge(now, delivery, outcome, id, &mut self.out);
             }
             ShareCall::Subscribe(topics) => {
                 for topic in topics {
@@ -215,7 +242,11 @@ impl ShareConsumer {
             }
             ShareCall::Poll { records_max, wait } => {
                 self.end_poll();
-                self.poll = Some(Poll { call: id, records_max: records_max.max(1), deadline: now + wait });
+                self.poll = Some(Poll {
+                    call: id,
+                    records_max: records_max.max(1),
+                    deadline: now + wait,
+                });
                 return;
             }
             ShareCall::Depart => {
@@ -239,24 +270,34 @@ impl ShareConsumer {
     fn on_response(&mut self, now: Instant, tag: Tag, result: Result<Response, NetError>) {
         match tag.api {
             ApiKey::ShareFetch | ApiKey::ShareAcknowledge => {
-                self.sessions.on_response(now, &mut self.net, tag, result, &mut self.out);
+                self.sessions
+                    .on_response(now, &mut self.net, tag, result, &mut self.out);
                 if let Some(error) = self.sessions.failure.take() {
                     self.crash(error);
                 }
             }
             ApiKey::FindCoordinator => {
-                if let Some(error) = self.coordinator.on_response(now, &mut self.net, tag, result) {
+                if let Some(error) = self
+                    .coordinator
+                    .on_response(now, &mut self.net, tag, result)
+                {
                     self.started = false;
                     self.crash(error);
                 }
             }
-            _ => self.in_group(now, |membership, turn| membership.on_response(turn, tag, result)),
+            _ => self.in_group(now, |membership, turn| {
+                membership.on_response(turn, tag, result)
+            }),
         }
     }
 
     /// Lets the membership act, and reports its events.
     fn in_group(&mut self, now: Instant, act: impl FnOnce(&mut Incremental, &mut Turn<'_>)) {
-        let turn = &mut Turn { now, net: &mut self.net, coordinator: &mut self.coordinator };
+        let turn = &mut Turn {
+            now,
+            net: &mut self.net,
+            coordinator: &mut self.coordinator,
+        };
         act(&mut self.membership, turn);
         while let Some(event) = self.membership.next_event() {
             let event = match event {
@@ -306,7 +347,8 @@ impl ShareConsumer {
     /// Answers the poll without records.
     fn end_poll(&mut self) {
         if let Some(poll) = self.poll.take() {
-            self.out.reply(poll.call, Ok(ShareReply::Batches(Vec::new())));
+            self.out
+                .reply(poll.call, Ok(ShareReply::Batches(Vec::new())));
         }
     }
 
@@ -332,10 +374,15 @@ impl ShareConsumer {
         if self.closed {
             return None;
         }
-        let closing = self.closing.as_ref().map(|closing| closing.next_deadline(self.now));
+        let closing = self
+            .closing
+            .as_ref()
+            .map(|closing| closing.next_deadline(self.now));
         let connected = self.coordinator.is_known();
-        let member =
-            earliest(self.coordinator.next_deadline(), self.membership.next_deadline(self.now, connected));
+        let member = earliest(
+            self.coordinator.next_deadline(),
+            self.membership.next_deadline(self.now, connected),
+        );
         let parts = [
             self.net.next_deadline(),
             self.sessions.next_deadline(self.now),
@@ -347,5 +394,8 @@ impl ShareConsumer {
 }
 
 fn closed() -> ClientError {
-    ClientError::of(FailureKind::Closed, coded!("clientClosed", "The consumer is closed."))
+    ClientError::of(
+        FailureKind::Closed,
+        coded!("clientClosed", "The consumer is closed."),
+    )
 }

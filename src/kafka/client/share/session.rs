@@ -120,7 +120,9 @@ impl Session {
         call: CallId,
         lock_time: Duration,
     ) -> bool {
-        let Some(lock) = self.locks.get_mut(delivery) else { return false };
+        let Some(lock) = self.locks.get_mut(delivery) else {
+            return false;
+        };
         self.acks.insert(lock.place, outcome as i8);
         self.acks_at = Some(now);
         self.calls.push((call, lock.place));
@@ -135,7 +137,11 @@ impl Session {
     /// Otherwise those are lost.
     pub fn renew_due(&mut self, now: Instant, every: Duration, extends: bool) {
         let (acks, acks_at) = (&mut self.acks, &mut self.acks_at);
-        for unread in self.unread.iter_mut().filter(|unread| unread.renew_at <= now) {
+        for unread in self
+            .unread
+            .iter_mut()
+            .filter(|unread| unread.renew_at <= now)
+        {
             unread.renew_at = now + every;
             for offset in unread.offsets() {
                 acks.insert((unread.partition, offset), RENEW);
@@ -174,7 +180,8 @@ impl Session {
         // A fetch with a renewal brings no records, and one with another partition would add it to the session.
         let mut checked = None;
         let travels = |((partition, _), ack): (&Place, &i8)| {
-            *ack != RENEW && (checked.replace(*partition) == Some(*partition) || wanted.contains(partition))
+            *ack != RENEW
+                && (checked.replace(*partition) == Some(*partition) || wanted.contains(partition))
         };
         if fetches && self.acks.iter().all(travels) {
             let asks = turn.options.records_max.max(0) as usize;
@@ -187,11 +194,21 @@ impl Session {
                 (self.acks, self.acks_at) = (acks, may_wait);
             } else {
                 let wait = turn.options.fetch_wait;
-                self.fetch(turn, wanted, if self.locks.is_empty() { wait } else { SHORT_WAIT.min(wait) });
+                self.fetch(
+                    turn,
+                    wanted,
+                    if self.locks.is_empty() {
+                        wait
+                    } else {
+                        SHORT_WAIT.min(wait)
+                    },
+                );
             }
         } else if ends {
             self.send_acks(turn, CLOSES);
-        } else if !self.acks.is_empty() && (fetches || self.acks_at.is_some_and(|at| at <= turn.now)) {
+        } else if !self.acks.is_empty()
+            && (fetches || self.acks_at.is_some_and(|at| at <= turn.now))
+        {
             self.send_acks(turn, self.epoch);
         }
         true
@@ -209,10 +226,17 @@ impl Session {
         let mut partitions = acknowledgements(&self.acks);
         let mut forgotten: Vec<Partition> = Vec::new();
         if !Arc::ptr_eq(wanted, &self.partitions) {
-            for added in wanted.iter().filter(|partition| !self.partitions.contains(partition)) {
+            for added in wanted
+                .iter()
+                .filter(|partition| !self.partitions.contains(partition))
+            {
                 partitions.entry(*added).or_default();
             }
-            forgotten.extend(self.partitions.iter().filter(|partition| !wanted.contains(partition)));
+            forgotten.extend(
+                self.partitions
+                    .iter()
+                    .filter(|partition| !wanted.contains(partition)),
+            );
         }
         let partitions = partitions.into_iter().map(|((topic, index), batches)| {
             let batches = batches.into_iter().map(|(first, last, types)| {
@@ -227,11 +251,17 @@ impl Session {
             (topic, partition)
         });
         let topics = by_topic(partitions).into_iter().map(|(id, partitions)| {
-            fetch::FetchTopic::default().with_topic_id(id).with_partitions(partitions)
+            fetch::FetchTopic::default()
+                .with_topic_id(id)
+                .with_partitions(partitions)
         });
-        let forgotten = by_topic(forgotten.into_iter()).into_iter().map(|(id, partitions)| {
-            fetch::ForgottenTopic::default().with_topic_id(id).with_partitions(partitions)
-        });
+        let forgotten = by_topic(forgotten.into_iter())
+            .into_iter()
+            .map(|(id, partitions)| {
+                fetch::ForgottenTopic::default()
+                    .with_topic_id(id)
+                    .with_partitions(partitions)
+            });
         let body = ShareFetchRequest::default()
             .with_group_id(Some(turn.group_id()))
             .with_member_id(Some(turn.member_id()))
@@ -249,20 +279,25 @@ impl Session {
     }
 
     fn send_acks(&mut self, turn: &mut SessionTurn<'_>, epoch: i32) {
-        let partitions = acknowledgements(&self.acks).into_iter().map(|((topic, index), batches)| {
-            let batches = batches.into_iter().map(|(first, last, types)| {
-                acknowledge::AcknowledgementBatch::default()
-                    .with_first_offset(first)
-                    .with_last_offset(last)
-                    .with_acknowledge_types(types)
-            });
-            let partition = acknowledge::AcknowledgePartition::default()
-                .with_partition_index(index)
-                .with_acknowledgement_batches(batches.collect());
-            (topic, partition)
-        });
+        let partitions =
+            acknowledgements(&self.acks)
+                .into_iter()
+                .map(|((topic, index), batches)| {
+                    let batches = batches.into_iter().map(|(first, last, types)| {
+                        acknowledge::AcknowledgementBatch::default()
+                            .with_first_offset(first)
+                            .with_last_offset(last)
+                            .with_acknowledge_types(types)
+                    });
+                    let partition = acknowledge::AcknowledgePartition::default()
+                        .with_partition_index(index)
+                        .with_acknowledgement_batches(batches.collect());
+                    (topic, partition)
+                });
         let topics = by_topic(partitions).into_iter().map(|(id, partitions)| {
-            acknowledge::AcknowledgeTopic::default().with_topic_id(id).with_partitions(partitions)
+            acknowledge::AcknowledgeTopic::default()
+                .with_topic_id(id)
+                .with_partitions(partitions)
         });
         let body = ShareAcknowledgeRequest::default()
             .with_group_id(Some(turn.group_id()))
@@ -274,11 +309,28 @@ impl Session {
     }
 
     fn send(&mut self, turn: &mut SessionTurn<'_>, body: Request, wait: Duration, closes: bool) {
-        let timeout = wait + turn.options.client.request_timeout.min(Duration::from_secs(5));
-        let tag = turn.net.send(turn.now, turn.broker, Lane::Fetch, body, VERSION_MAX, timeout);
+        let timeout = wait
+            + turn
+                .options
+                .client
+                .request_timeout
+                .min(Duration::from_secs(5));
+        let tag = turn.net.send(
+            turn.now,
+            turn.broker,
+            Lane::Fetch,
+            body,
+            VERSION_MAX,
+            timeout,
+        );
         self.acks_at = None;
         let acks = std::mem::take(&mut self.acks);
-        self.in_flight = Some(InFlight { tag, acks, calls: std::mem::take(&mut self.calls), closes });
+        self.in_flight = Some(InFlight {
+            tag,
+            acks,
+            calls: std::mem::take(&mut self.calls),
+            closes,
+        });
     }
 
     /// The broker has ended the session. Returns the records whose acknowledgements it may not have, or that the host still
@@ -314,9 +366,15 @@ impl Session {
         if self.in_flight.is_some() {
             return None;
         }
-        let renewal = earliest(self.locks.due_at(), self.unread.iter().map(|unread| unread.renew_at).min());
+        let renewal = earliest(
+            self.locks.due_at(),
+            self.unread.iter().map(|unread| unread.renew_at).min(),
+        );
         let due = earliest(self.acks_at, renewal);
-        earliest(due.filter(|at| *at > now), self.not_before.filter(|at| *at > now))
+        earliest(
+            due.filter(|at| *at > now),
+            self.not_before.filter(|at| *at > now),
+        )
     }
 }
 
@@ -352,7 +410,10 @@ fn acknowledgements(acks: &Acks) -> SortedMap<Partition, Vec<(i64, i64, Vec<i8>)
         if types.iter().all(|other| other == ack) {
             types.truncate(1);
         }
-        partitions.entry(partition).or_default().push((first, last, types));
+        partitions
+            .entry(partition)
+            .or_default()
+            .push((first, last, types));
     }
     partitions
 }

@@ -13,7 +13,9 @@ use tabmq_protocol::messages::share_acknowledge_response::{
 use tabmq_protocol::messages::share_fetch_response::{
     AcquiredRecords, PartitionData, ShareFetchableTopicResponse,
 };
-use tabmq_protocol::messages::share_group_heartbeat_response::{Assignment as Assigned, TopicPartitions};
+use tabmq_protocol::messages::share_group_heartbeat_response::{
+    Assignment as Assigned, TopicPartitions,
+};
 use tabmq_protocol::messages::{
     self, MetadataResponse, ShareAcknowledgeRequest, ShareAcknowledgeResponse, ShareFetchRequest,
     ShareFetchResponse, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse,
@@ -76,14 +78,25 @@ impl Alone {
             .with_node_id(messages::BrokerId(1))
             .with_host(StrBytes::from_static_str("broker"))
             .with_port(9092);
-        let metadata = MetadataResponse::default().with_brokers(vec![broker]).with_topics(vec![topic]);
+        let metadata = MetadataResponse::default()
+            .with_brokers(vec![broker])
+            .with_topics(vec![topic]);
         alone.consumer.net.learn(alone.now, metadata);
-        alone.consumer.coordinator.found(&mut alone.consumer.net, BrokerId(1), "broker", 9092);
+        alone
+            .consumer
+            .coordinator
+            .found(&mut alone.consumer.net, BrokerId(1), "broker", 9092);
         alone.call(ShareCall::Subscribe(vec![TopicName::from("images")]));
         alone.call(ShareCall::Start);
         let joins = alone.heartbeat_after(NOW);
-        assert_eq!((joins.1.member_epoch, joins.1.member_id.as_str()), (0, "me"));
-        assert_eq!(joins.1.subscribed_topic_names, Some(vec![wire_topic("images")]));
+        assert_eq!(
+            (joins.1.member_epoch, joins.1.member_id.as_str()),
+            (0, "me")
+        );
+        assert_eq!(
+            joins.1.subscribed_topic_names,
+            Some(vec![wire_topic("images")])
+        );
         (alone, joins.0)
     }
 
@@ -97,7 +110,11 @@ impl Alone {
     /// As `joined`, with its session open and a poll for `records_max` records. Its second fetch is the result.
     fn polling(records_max: usize) -> (Self, (Tag, ShareFetchRequest)) {
         let mut alone = Self::joined();
-        assert!(matches!(alone.events.last(), Some(ConsumerEvent::Assigned { .. })), "{:?}", alone.events);
+        assert!(
+            matches!(alone.events.last(), Some(ConsumerEvent::Assigned { .. })),
+            "{:?}",
+            alone.events
+        );
         alone.events.clear();
         assert!(alone.requests().is_empty(), "a fetch for nobody");
         alone.poll(records_max);
@@ -117,7 +134,10 @@ impl Alone {
     }
 
     fn poll(&mut self, records_max: usize) {
-        self.call(ShareCall::Poll { records_max, wait: Duration::from_secs(1000) });
+        self.call(ShareCall::Poll {
+            records_max,
+            wait: Duration::from_secs(1000),
+        });
     }
 
     fn finish(&mut self, delivery: u64, outcome: Outcome) {
@@ -182,7 +202,8 @@ impl Alone {
     }
 
     fn answer(&mut self, tag: Tag, response: impl Into<Response>) {
-        self.consumer.on_response(self.now, tag, Ok(response.into()));
+        self.consumer
+            .on_response(self.now, tag, Ok(response.into()));
         self.after(NOW);
     }
 
@@ -207,7 +228,9 @@ fn ms(ms: u64) -> Duration {
 
 fn beat(epoch: i32, assigned: Option<&[i32]>) -> ShareGroupHeartbeatResponse {
     let assigned = assigned.map(|partitions| {
-        let topic = TopicPartitions::default().with_topic_id(TOPIC).with_partitions(partitions.to_vec());
+        let topic = TopicPartitions::default()
+            .with_topic_id(TOPIC)
+            .with_partitions(partitions.to_vec());
         Assigned::default().with_topic_partitions(vec![topic])
     });
     ShareGroupHeartbeatResponse::default()
@@ -235,11 +258,17 @@ fn fetched(records: Bytes, acquired: &[(i64, i64, i16)]) -> ShareFetchResponse {
             .with_last_offset(*last)
             .with_delivery_count(*count)
     });
-    answers(PartitionData::default().with_records(records).with_acquired_records(acquired.collect()))
+    answers(
+        PartitionData::default()
+            .with_records(records)
+            .with_acquired_records(acquired.collect()),
+    )
 }
 
 fn answers(partition: PartitionData) -> ShareFetchResponse {
-    let topic = ShareFetchableTopicResponse::default().with_topic_id(TOPIC).with_partitions(vec![partition]);
+    let topic = ShareFetchableTopicResponse::default()
+        .with_topic_id(TOPIC)
+        .with_partitions(vec![partition]);
     ShareFetchResponse::default()
         .with_acquisition_lock_timeout_ms(LOCK.as_millis() as i32)
         .with_responses(vec![topic])
@@ -248,26 +277,47 @@ fn answers(partition: PartitionData) -> ShareFetchResponse {
 /// The partitions that a fetch adds to its session.
 fn read_in(fetch: &ShareFetchRequest) -> Vec<i32> {
     let partitions = fetch.topics.iter().flat_map(|topic| &topic.partitions);
-    partitions.map(|partition| partition.partition_index).collect()
+    partitions
+        .map(|partition| partition.partition_index)
+        .collect()
 }
 
 /// The acknowledgements of a fetch: first offset, last offset, types.
 fn acks_of(fetch: &ShareFetchRequest) -> Vec<(i64, i64, Vec<i8>)> {
     let partitions = fetch.topics.iter().flat_map(|topic| &topic.partitions);
     let batches = partitions.flat_map(|partition| &partition.acknowledgement_batches);
-    batches.map(|batch| (batch.first_offset, batch.last_offset, batch.acknowledge_types.clone())).collect()
+    batches
+        .map(|batch| {
+            (
+                batch.first_offset,
+                batch.last_offset,
+                batch.acknowledge_types.clone(),
+            )
+        })
+        .collect()
 }
 
 fn acks_in(request: &ShareAcknowledgeRequest) -> Vec<(i64, i64, Vec<i8>)> {
     let partitions = request.topics.iter().flat_map(|topic| &topic.partitions);
     let batches = partitions.flat_map(|partition| &partition.acknowledgement_batches);
-    batches.map(|batch| (batch.first_offset, batch.last_offset, batch.acknowledge_types.clone())).collect()
+    batches
+        .map(|batch| {
+            (
+                batch.first_offset,
+                batch.last_offset,
+                batch.acknowledge_types.clone(),
+            )
+        })
+        .collect()
 }
 
 fn lost_offsets(events: &[ConsumerEvent]) -> Vec<i64> {
     let lost = events.iter().filter_map(|event| match event {
         ConsumerEvent::NotAcknowledged { error, offsets } => {
-            assert_eq!((error.topic.as_deref(), error.partition), (Some("images"), Some(0)));
+            assert_eq!(
+                (error.topic.as_deref(), error.partition),
+                (Some("images"), Some(0))
+            );
             Some(offsets.clone())
         }
         _ => None,
@@ -279,8 +329,15 @@ fn lost_offsets(events: &[ConsumerEvent]) -> Vec<i64> {
 fn a_group_of_another_kind_refuses_the_member_for_good() {
     let (mut alone, joins) = Alone::joining();
     let code = ErrorCode::GroupIdNotFound.code();
-    alone.answer(joins, ShareGroupHeartbeatResponse::default().with_error_code(code));
-    assert!(matches!(&alone.events[..], [ConsumerEvent::Crashed(_)]), "{:?}", alone.events);
+    alone.answer(
+        joins,
+        ShareGroupHeartbeatResponse::default().with_error_code(code),
+    );
+    assert!(
+        matches!(&alone.events[..], [ConsumerEvent::Crashed(_)]),
+        "{:?}",
+        alone.events
+    );
     alone.after(Duration::from_secs(100));
     alone.requests();
     assert!(alone.heartbeats.is_empty());
@@ -299,27 +356,49 @@ fn a_member_without_partitions_soon_asks_again() {
 #[test]
 fn records_are_delivered_and_acknowledged_with_the_next_fetch() {
     let (mut alone, (tag, fetch)) = Alone::polling(10);
-    assert_eq!((fetch.share_session_epoch, fetch.max_wait_ms, read_in(&fetch)), (1, 500, vec![]));
+    assert_eq!(
+        (
+            fetch.share_session_epoch,
+            fetch.max_wait_ms,
+            read_in(&fetch)
+        ),
+        (1, 500, vec![])
+    );
     // Records 3 and 4 belong to another member; 6 and 7 were removed by compaction.
     let mut records = BytesMut::from(&batch(0, 6)[..]);
     records.extend_from_slice(&batch(8, 1));
     alone.answer(tag, fetched(records.freeze(), &[(0, 2, 1), (5, 8, 2)]));
-    assert_eq!(alone.records(), [(0, 0, 1), (1, 1, 1), (2, 2, 1), (5, 3, 2), (8, 4, 2)]);
+    assert_eq!(
+        alone.records(),
+        [(0, 0, 1), (1, 1, 1), (2, 2, 1), (5, 3, 2), (8, 4, 2)]
+    );
     assert!(alone.requests().is_empty(), "nobody needs records");
-    for (delivery, outcome) in
-        [(0, Outcome::Accept), (1, Outcome::Accept), (2, Outcome::Release), (3, Outcome::Reject)]
-    {
+    for (delivery, outcome) in [
+        (0, Outcome::Accept),
+        (1, Outcome::Accept),
+        (2, Outcome::Release),
+        (3, Outcome::Reject),
+    ] {
         alone.finish(delivery, outcome);
     }
     alone.poll(10);
     let (tag, fetch) = alone.fetch();
     assert_eq!(fetch.share_session_epoch, 2);
-    assert_eq!(acks_of(&fetch), [(0, 2, vec![1, 1, 2]), (5, 7, vec![3, 0, 0])]);
-    assert!(fetch.max_wait_ms <= 50, "the handler of record 8 may finish soon");
+    assert_eq!(
+        acks_of(&fetch),
+        [(0, 2, vec![1, 1, 2]), (5, 7, vec![3, 0, 0])]
+    );
+    assert!(
+        fetch.max_wait_ms <= 50,
+        "the handler of record 8 may finish soon"
+    );
     alone.answer(tag, fetched(Bytes::new(), &[]));
     alone.finish(4, Outcome::Accept);
     let (_, fetch) = alone.fetch();
-    assert_eq!(fetch.max_wait_ms, 50, "the fetch left before the record was finished");
+    assert_eq!(
+        fetch.max_wait_ms, 50,
+        "the fetch left before the record was finished"
+    );
     assert!(alone.events.is_empty(), "{:?}", alone.events);
 }
 
@@ -345,7 +424,10 @@ fn an_acknowledgement_does_not_wait_long_for_a_fetch() {
     assert!(alone.requests().is_empty());
     alone.after(ms(50));
     let (tag, request) = alone.acknowledge();
-    assert_eq!((request.share_session_epoch, request.is_renew_ack), (2, false));
+    assert_eq!(
+        (request.share_session_epoch, request.is_renew_ack),
+        (2, false)
+    );
     assert_eq!(acks_in(&request), [(0, 0, vec![1])]);
     alone.finish(1, Outcome::Accept);
     alone.after(ms(50));
@@ -361,13 +443,26 @@ fn locks_are_extended_until_their_records_are_finished() {
     alone.after(LOCK / 2);
     let (tag, request) = alone.acknowledge();
     assert!(request.is_renew_ack);
-    assert_eq!(acks_in(&request), [(0, 1, vec![4])], "also of the record that waits for the host");
+    assert_eq!(
+        acks_in(&request),
+        [(0, 1, vec![4])],
+        "also of the record that waits for the host"
+    );
     alone.answer(tag, ShareAcknowledgeResponse::default());
     alone.finish(0, Outcome::Accept);
-    let renew = alone.call(ShareCall::Acknowledge { delivery: 0, outcome: Outcome::Renew });
-    assert!(matches!(&alone.replies[..], [.., (id, Err(_))] if *id == renew), "it is finished");
+    let renew = alone.call(ShareCall::Acknowledge {
+        delivery: 0,
+        outcome: Outcome::Renew,
+    });
+    assert!(
+        matches!(&alone.replies[..], [.., (id, Err(_))] if *id == renew),
+        "it is finished"
+    );
     alone.poll(1);
-    let renew = alone.call(ShareCall::Acknowledge { delivery: 1, outcome: Outcome::Renew });
+    let renew = alone.call(ShareCall::Acknowledge {
+        delivery: 1,
+        outcome: Outcome::Renew,
+    });
     let (tag, request) = alone.acknowledge();
     assert_eq!(acks_in(&request), [(0, 1, vec![1, 4])]);
     assert!(alone.replies.iter().all(|(id, _)| *id != renew));
@@ -383,7 +478,10 @@ fn the_host_learns_of_records_whose_lock_had_expired() {
     alone.poll(1);
     let (tag, _) = alone.fetch();
     let expired = ErrorCode::InvalidRecordState.code();
-    alone.answer(tag, answers(PartitionData::default().with_acknowledge_error_code(expired)));
+    alone.answer(
+        tag,
+        answers(PartitionData::default().with_acknowledge_error_code(expired)),
+    );
     assert_eq!(lost_offsets(&alone.events), [0]);
     alone.events.clear();
     let (tag, _) = alone.fetch();
@@ -392,9 +490,13 @@ fn the_host_learns_of_records_whose_lock_had_expired() {
     alone.answer(tag, ShareFetchResponse::default());
     let (tag, _) = alone.acknowledge();
     let partition = Acknowledged::default().with_error_code(expired);
-    let topic =
-        ShareAcknowledgeTopicResponse::default().with_topic_id(TOPIC).with_partitions(vec![partition]);
-    alone.answer(tag, ShareAcknowledgeResponse::default().with_responses(vec![topic]));
+    let topic = ShareAcknowledgeTopicResponse::default()
+        .with_topic_id(TOPIC)
+        .with_partitions(vec![partition]);
+    alone.answer(
+        tag,
+        ShareAcknowledgeResponse::default().with_responses(vec![topic]),
+    );
     assert_eq!(lost_offsets(&alone.events), [1]);
 }
 
@@ -406,17 +508,24 @@ fn a_lost_session_is_opened_again_and_old_deliveries_count_no_more() {
     alone.records();
     alone.poll(2);
     let (tag, _) = alone.fetch();
-    let lost = ShareFetchResponse::default().with_error_code(ErrorCode::ShareSessionNotFound.code());
+    let lost =
+        ShareFetchResponse::default().with_error_code(ErrorCode::ShareSessionNotFound.code());
     alone.answer(tag, lost);
     assert_eq!(lost_offsets(&alone.events), [0, 1]);
     alone.after(ms(100));
     let (tag, fetch) = alone.fetch();
-    assert_eq!((fetch.share_session_epoch, read_in(&fetch), acks_of(&fetch)), (0, vec![0], vec![]));
+    assert_eq!(
+        (fetch.share_session_epoch, read_in(&fetch), acks_of(&fetch)),
+        (0, vec![0], vec![])
+    );
     alone.answer(tag, fetched(batch(0, 1), &[(0, 0, 2)]));
     assert_eq!(alone.records(), [(0, 2, 2)]);
     alone.finish(0, Outcome::Accept);
     alone.after(ms(50));
-    assert!(alone.requests().is_empty(), "the first delivery of record 0 has ended");
+    assert!(
+        alone.requests().is_empty(),
+        "the first delivery of record 0 has ended"
+    );
     alone.finish(2, Outcome::Accept);
     alone.after(ms(50));
     assert_eq!(acks_in(&alone.acknowledge().1), [(0, 0, vec![1])]);
@@ -428,8 +537,18 @@ fn a_new_assignment_takes_effect_at_once_and_records_in_hand_are_still_acknowled
     alone.answer(tag, fetched(batch(0, 1), &[(0, 0, 1)]));
     let (tag, _) = alone.heartbeat_after(HEARTBEAT);
     alone.answer(tag, beat(2, Some(&[1])));
-    let events: Vec<_> = alone.events.iter().filter(|event| **event != ConsumerEvent::Heartbeat).collect();
-    assert!(matches!(events[..], [ConsumerEvent::Revoked(_), ConsumerEvent::Assigned { .. }]), "{events:?}");
+    let events: Vec<_> = alone
+        .events
+        .iter()
+        .filter(|event| **event != ConsumerEvent::Heartbeat)
+        .collect();
+    assert!(
+        matches!(
+            events[..],
+            [ConsumerEvent::Revoked(_), ConsumerEvent::Assigned { .. }]
+        ),
+        "{events:?}"
+    );
     alone.finish(0, Outcome::Accept);
     alone.poll(1);
     let (tag, request) = alone.acknowledge();
@@ -447,7 +566,11 @@ fn closing_waits_for_the_handlers_then_closes_the_session_then_leaves_the_group(
     let close = alone.call(ShareCall::Close);
     alone.after(ms(50));
     let (tag, request) = alone.acknowledge();
-    assert_eq!(acks_in(&request), [(1, 2, vec![2])], "other members need not wait for the handler");
+    assert_eq!(
+        acks_in(&request),
+        [(1, 2, vec![2])],
+        "other members need not wait for the handler"
+    );
     alone.answer(tag, ShareAcknowledgeResponse::default());
     alone.after(ms(1000));
     assert!(alone.requests().is_empty());
@@ -471,7 +594,10 @@ fn a_handler_that_never_ends_does_not_keep_the_consumer_open() {
     alone.after(Duration::from_secs(30));
     let requests = alone.requests();
     let closes = |request: &Request| matches!(request, Request::ShareAcknowledge(body) if body.share_session_epoch == -1);
-    assert!(requests.iter().any(|(_, request)| closes(request)), "{requests:?}");
+    assert!(
+        requests.iter().any(|(_, request)| closes(request)),
+        "{requests:?}"
+    );
 }
 
 #[test]
@@ -480,7 +606,11 @@ fn records_that_this_client_cannot_read_are_released() {
     let mut broken = BytesMut::from(&batch(0, 2)[..]);
     broken[16] = 9;
     alone.answer(tag, fetched(broken.freeze(), &[(0, 1, 1)]));
-    assert!(matches!(&alone.events[..], [ConsumerEvent::PartitionFailed(_)]), "{:?}", alone.events);
+    assert!(
+        matches!(&alone.events[..], [ConsumerEvent::PartitionFailed(_)]),
+        "{:?}",
+        alone.events
+    );
     alone.after(ms(50));
     assert_eq!(acks_in(&alone.acknowledge().1), [(0, 1, vec![2])]);
 }
@@ -491,10 +621,18 @@ fn a_record_that_comes_again_gets_no_acknowledgement_of_its_earlier_delivery() {
     alone.answer(tag, fetched(batch(0, 2), &[(0, 1, 1)]));
     alone.poll(2);
     let (tag, _) = alone.fetch();
-    let call = alone.call(ShareCall::Acknowledge { delivery: 0, outcome: Outcome::Accept });
+    let call = alone.call(ShareCall::Acknowledge {
+        delivery: 0,
+        outcome: Outcome::Accept,
+    });
     // In a new leader epoch the broker has forgotten its locks.
     alone.answer(tag, fetched(batch(0, 2), &[(0, 1, 1)]));
-    assert!(alone.replies.iter().any(|(id, result)| *id == call && result.is_err()));
+    assert!(
+        alone
+            .replies
+            .iter()
+            .any(|(id, result)| *id == call && result.is_err())
+    );
     assert!(
         matches!(&alone.events[..], [ConsumerEvent::NotAcknowledged { offsets, .. }] if *offsets == [0, 1])
     );
@@ -508,7 +646,12 @@ fn large_batches() -> ShareFetchResponse {
     let mut records = BytesMut::new();
     for base in 0..3 {
         let mut builder = BatchBuilder::new(BatchOptions::default());
-        builder.push(1, None, Some(&vec![0; super::super::fetcher::DECODED_BYTES_MAX / 2]), &[]);
+        builder.push(
+            1,
+            None,
+            Some(&vec![0; super::super::fetcher::DECODED_BYTES_MAX / 2]),
+            &[],
+        );
         let at = records.len();
         records.extend_from_slice(&builder.build());
         set_base_offset(&mut records[at..], Offset(base));
@@ -520,7 +663,10 @@ fn large_batches() -> ShareFetchResponse {
 fn records_that_are_not_decoded_yet_keep_their_locks_and_come_before_the_next_fetch() {
     let (mut alone, (tag, _)) = Alone::polling(10);
     alone.answer(tag, large_batches());
-    assert_eq!((alone.records(), alone.consumer.waiting()), (vec![(0, 0, 1), (1, 1, 1)], 1));
+    assert_eq!(
+        (alone.records(), alone.consumer.waiting()),
+        (vec![(0, 0, 1), (1, 1, 1)], 1)
+    );
     alone.after(LOCK / 2);
     let (tag, request) = alone.acknowledge();
     assert_eq!(acks_in(&request), [(0, 2, vec![4])]);
@@ -538,11 +684,18 @@ fn a_record_whose_lock_is_lost_before_it_is_decoded_is_neither_delivered_nor_rep
     alone.after(LOCK / 2);
     let (tag, _) = alone.acknowledge();
     let partition = Acknowledged::default().with_error_code(ErrorCode::InvalidRecordState.code());
-    let topic =
-        ShareAcknowledgeTopicResponse::default().with_topic_id(TOPIC).with_partitions(vec![partition]);
-    alone.answer(tag, ShareAcknowledgeResponse::default().with_responses(vec![topic]));
+    let topic = ShareAcknowledgeTopicResponse::default()
+        .with_topic_id(TOPIC)
+        .with_partitions(vec![partition]);
+    alone.answer(
+        tag,
+        ShareAcknowledgeResponse::default().with_responses(vec![topic]),
+    );
     alone.poll(10);
-    assert_eq!((alone.records(), lost_offsets(&alone.events)), (vec![], vec![0, 1]));
+    assert_eq!(
+        (alone.records(), lost_offsets(&alone.events)),
+        (vec![], vec![0, 1])
+    );
     alone.fetch();
 }
 
@@ -556,7 +709,10 @@ fn a_batch_that_comes_in_parts_is_decoded_once() {
     *again.last_mut().unwrap() ^= 1;
     let (tag, _) = alone.fetch();
     alone.answer(tag, fetched(again.freeze(), &[(3, 4, 1)]));
-    assert_eq!(alone.records(), [(0, 0, 1), (1, 1, 1), (3, 2, 1), (4, 3, 1)]);
+    assert_eq!(
+        alone.records(),
+        [(0, 0, 1), (1, 1, 1), (3, 2, 1), (4, 3, 1)]
+    );
 }
 
 #[test]
@@ -573,5 +729,8 @@ fn a_fetch_for_many_more_records_leaves_the_acknowledgements_to_the_next_request
     assert_eq!((acks_of(&fetch), fetch.max_wait_ms), (vec![], 0));
     alone.answer(tag, ShareFetchResponse::default());
     let (_, fetch) = alone.fetch();
-    assert_eq!((acks_of(&fetch), fetch.max_wait_ms), (vec![(0, 0, vec![1])], 500));
+    assert_eq!(
+        (acks_of(&fetch), fetch.max_wait_ms),
+        (vec![(0, 0, vec![1])], 500)
+    );
 }

@@ -38,26 +38,39 @@ pub(super) struct Part {
 
 impl Unread {
     pub fn offsets(&self) -> impl Iterator<Item = i64> {
-        self.ranges.iter().flat_map(|range| (range.first_offset..=range.last_offset).take(OFFSETS_MAX))
+        self.ranges
+            .iter()
+            .flat_map(|range| (range.first_offset..=range.last_offset).take(OFFSETS_MAX))
     }
 
     pub fn has(&self, offset: i64) -> bool {
-        self.ranges.iter().any(|range| (range.first_offset..=range.last_offset).contains(&offset))
+        self.ranges
+            .iter()
+            .any(|range| (range.first_offset..=range.last_offset).contains(&offset))
     }
 
     /// The number of acquired offsets.
     pub fn count(&self) -> usize {
-        let each =
-            self.ranges.iter().map(|range| range.last_offset.abs_diff(range.first_offset).saturating_add(1));
+        let each = self.ranges.iter().map(|range| {
+            range
+                .last_offset
+                .abs_diff(range.first_offset)
+                .saturating_add(1)
+        });
         usize::try_from(each.fold(0, u64::saturating_add)).unwrap_or(usize::MAX)
     }
 
     /// Takes off the acquired offsets up to the end of the next batch; without another batch, all. Also gives the memory that
     /// the batch's records take.
     pub fn read_on(&mut self, decoded: &mut Decoded) -> Result<(Vec<Part>, usize), BatchError> {
-        let first = self.ranges.front().map_or(i64::MAX, |range| range.first_offset);
+        let first = self
+            .ranges
+            .front()
+            .map_or(i64::MAX, |range| range.first_offset);
         let next = batches(&self.bytes).find(|found| {
-            !found.as_ref().is_ok_and(|(header, _)| header.is_control() || header.last_offset().0 < first)
+            !found
+                .as_ref()
+                .is_ok_and(|(header, _)| header.is_control() || header.last_offset().0 < first)
         });
         let (header, range) = match next {
             None | Some(Err(BatchError::CutShort)) => return Ok((self.parts(&[], i64::MAX), 0)),
@@ -65,19 +78,38 @@ impl Unread {
         };
         let batch = decoded.take(self.partition, header, &self.bytes.slice(range.clone()))?;
         self.bytes = self.bytes.slice(range.end..);
-        let (first, last, bytes) = (batch.header.base_offset.0, batch.header.last_offset().0, batch.bytes);
+        let (first, last, bytes) = (
+            batch.header.base_offset.0,
+            batch.header.last_offset().0,
+            batch.bytes,
+        );
         // Mostly the member has the whole batch, and then its records need no copy.
         if let Some(range) = self.ranges.front_mut()
             && (range.first_offset == first && range.last_offset >= last && last < i64::MAX)
-            && batch.records.iter().map(|record| record.offset.0).eq(first..=last)
+            && batch
+                .records
+                .iter()
+                .map(|record| record.offset.0)
+                .eq(first..=last)
         {
             let delivery_count = range.delivery_count;
             range.first_offset = last + 1;
             self.ranges.pop_front_if(|range| range.last_offset == last);
-            return Ok((vec![Part { delivery_count, records: batch.records, gaps: Vec::new() }], bytes));
+            return Ok((
+                vec![Part {
+                    delivery_count,
+                    records: batch.records,
+                    gaps: Vec::new(),
+                }],
+                bytes,
+            ));
         }
         let parts = self.parts(&batch.records, last);
-        let taken = parts.iter().rev().find_map(|part| part.records.last()).map(|record| record.offset);
+        let taken = parts
+            .iter()
+            .rev()
+            .find_map(|part| part.records.last())
+            .map(|record| record.offset);
         if taken < batch.records.last().map(|record| record.offset) {
             decoded.0.push_back(batch);
         }
@@ -89,19 +121,29 @@ impl Unread {
         let mut parts = Vec::new();
         while let Some(mut range) = self.ranges.pop_front_if(|range| range.first_offset <= last) {
             if range.last_offset > last {
-                self.ranges.push_front(range.clone().with_first_offset(last + 1));
+                self.ranges
+                    .push_front(range.clone().with_first_offset(last + 1));
                 range.last_offset = last;
             }
-            let mut part =
-                Part { delivery_count: range.delivery_count, records: Vec::new(), gaps: Vec::new() };
+            let mut part = Part {
+                delivery_count: range.delivery_count,
+                records: Vec::new(),
+                gaps: Vec::new(),
+            };
             let before = records.partition_point(|record| record.offset.0 < range.first_offset);
             let mut next = range.first_offset;
-            for record in records.iter().skip(before).take_while(|one| one.offset.0 <= range.last_offset) {
-                part.gaps.extend((next..record.offset.0).take(OFFSETS_MAX - part.gaps.len()));
+            for record in records
+                .iter()
+                .skip(before)
+                .take_while(|one| one.offset.0 <= range.last_offset)
+            {
+                part.gaps
+                    .extend((next..record.offset.0).take(OFFSETS_MAX - part.gaps.len()));
                 next = record.offset.0.saturating_add(1);
                 part.records.push(record.clone());
             }
-            part.gaps.extend((next..=range.last_offset).take(OFFSETS_MAX - part.gaps.len()));
+            part.gaps
+                .extend((next..=range.last_offset).take(OFFSETS_MAX - part.gaps.len()));
             parts.push(part);
         }
         parts
@@ -130,13 +172,21 @@ impl Decoded {
         batch: &Bytes,
     ) -> Result<DecodedBatch, BatchError> {
         let at = self.0.iter().position(|kept| kept.partition == partition);
-        if let Some(kept) = at.and_then(|at| self.0.remove(at)).filter(|kept| kept.header == header) {
+        if let Some(kept) = at
+            .and_then(|at| self.0.remove(at))
+            .filter(|kept| kept.header == header)
+        {
             return Ok(kept);
         }
         while self.0.iter().map(|kept| kept.bytes).sum::<usize>() > DECODED_BYTES_MAX {
             self.0.pop_front();
         }
         let records = decode_records(batch)?;
-        Ok(DecodedBatch { partition, header, bytes: memory_bytes(&records), records })
+        Ok(DecodedBatch {
+            partition,
+            header,
+            bytes: memory_bytes(&records),
+            records,
+        })
     }
 }

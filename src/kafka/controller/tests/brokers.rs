@@ -1,7 +1,9 @@
 //! Topics, sessions, fencing, registrations, and brokers that unregister.
 
 use super::*;
-use tabmq_protocol::messages::{AlterConfigsRequest, UnregisterBrokerRequest, alter_configs_request};
+use tabmq_protocol::messages::{
+    AlterConfigsRequest, UnregisterBrokerRequest, alter_configs_request,
+};
 
 #[test]
 fn a_topic_is_one_record_and_one_per_partition() {
@@ -9,7 +11,9 @@ fn a_topic_is_one_record_and_one_per_partition() {
     let (error, decision) = bench.create("orders", 6, 3);
     assert_eq!(error, 0);
     assert_eq!(decision.records.len(), 7);
-    assert!(matches!(&decision.records[0], MetadataRecord::Topic { name, .. } if name.as_str() == "orders"));
+    assert!(
+        matches!(&decision.records[0], MetadataRecord::Topic { name, .. } if name.as_str() == "orders")
+    );
     for state in bench.states("orders") {
         assert_eq!(state.isr, state.replicas);
         assert_eq!(state.leader, Some(state.replicas[0]));
@@ -60,22 +64,35 @@ fn the_last_in_sync_replica_stays_in_the_isr_and_leads_again_when_it_is_back() {
     let decision = bench.controller.tick(bench.now);
     bench.commit(&decision);
     let state = bench.states("orders").remove(0);
-    assert_eq!((state.leader, state.isr.as_slice()), (None, &[BrokerId(1)][..]));
+    assert_eq!(
+        (state.leader, state.isr.as_slice()),
+        (None, &[BrokerId(1)][..])
+    );
     bench.heartbeat(1, false);
     let state = bench.states("orders").remove(0);
-    assert_eq!((state.leader, state.leader_epoch), (Some(BrokerId(1)), LeaderEpoch(2)));
+    assert_eq!(
+        (state.leader, state.leader_epoch),
+        (Some(BrokerId(1)), LeaderEpoch(2))
+    );
 }
 
 #[test]
 fn a_new_incarnation_waits_for_the_session_of_the_old_one_unless_this_controller_never_heard_it() {
     let mut bench = Bench::new(1);
     let decision = bench.register(1, 99);
-    let Some(Response::BrokerRegistration(response)) = decision.response else { panic!() };
-    assert_eq!(response.error_code, ErrorCode::DuplicateBrokerRegistration.code());
+    let Some(Response::BrokerRegistration(response)) = decision.response else {
+        panic!()
+    };
+    assert_eq!(
+        response.error_code,
+        ErrorCode::DuplicateBrokerRegistration.code()
+    );
     let image = bench.committed.clone();
     bench.controller.activate(bench.now, image);
     let decision = bench.register(1, 99);
-    let Some(Response::BrokerRegistration(response)) = decision.response else { panic!() };
+    let Some(Response::BrokerRegistration(response)) = decision.response else {
+        panic!()
+    };
     assert_eq!(response.error_code, 0);
 }
 
@@ -83,12 +100,26 @@ fn a_new_incarnation_waits_for_the_session_of_the_old_one_unless_this_controller
 fn the_same_incarnation_registered_again_keeps_its_epoch_and_what_it_leads() {
     let mut bench = Bench::new(3);
     bench.create("t", 3, 3);
-    let before = (bench.committed.broker(BrokerId(1)).cloned(), bench.states("t"));
+    let before = (
+        bench.committed.broker(BrokerId(1)).cloned(),
+        bench.states("t"),
+    );
     let decision = bench.register(1, 1);
     assert_eq!(decision.records, []);
-    assert_eq!((bench.committed.broker(BrokerId(1)).cloned(), bench.states("t")), before);
-    let Some(Response::BrokerRegistration(response)) = decision.response else { panic!("no answer") };
-    assert_eq!(Some(response.broker_epoch), before.0.map(|broker| broker.epoch.0));
+    assert_eq!(
+        (
+            bench.committed.broker(BrokerId(1)).cloned(),
+            bench.states("t")
+        ),
+        before
+    );
+    let Some(Response::BrokerRegistration(response)) = decision.response else {
+        panic!("no answer")
+    };
+    assert_eq!(
+        Some(response.broker_epoch),
+        before.0.map(|broker| broker.epoch.0)
+    );
 }
 
 #[test]
@@ -97,12 +128,18 @@ fn a_broker_that_names_its_epoch_registers_anew_at_once_and_what_it_led_goes_to_
     bench.create("t", 3, 3);
     let epoch = bench.committed.broker(BrokerId(1)).unwrap().epoch.0;
     let refused = bench.register_after(1, 9, epoch + 1);
-    assert!(refused.records.is_empty(), "the epoch is not the broker's own");
+    assert!(
+        refused.records.is_empty(),
+        "the epoch is not the broker's own"
+    );
     bench.register_after(1, 9, epoch);
     assert!(bench.committed.broker(BrokerId(1)).unwrap().epoch.0 > epoch);
     for state in bench.states("t") {
         assert!(!state.isr.contains(&BrokerId(1)), "{state:?}");
-        assert!(state.leader.is_some_and(|leader| leader != BrokerId(1)), "{state:?}");
+        assert!(
+            state.leader.is_some_and(|leader| leader != BrokerId(1)),
+            "{state:?}"
+        );
     }
 }
 
@@ -111,10 +148,17 @@ fn a_controlled_shutdown_moves_leadership_before_it_lets_go() {
     let mut bench = Bench::new(3);
     bench.create("orders", 3, 3);
     let decision = bench.heartbeat(2, true);
-    let Some(Response::BrokerHeartbeat(response)) = &decision.response else { panic!() };
+    let Some(Response::BrokerHeartbeat(response)) = &decision.response else {
+        panic!()
+    };
     assert!(response.should_shut_down && response.is_fenced);
     assert_eq!(elections(&decision), 1);
-    assert!(bench.states("orders").iter().all(|state| state.leader != Some(BrokerId(2))));
+    assert!(
+        bench
+            .states("orders")
+            .iter()
+            .all(|state| state.leader != Some(BrokerId(2)))
+    );
 }
 
 #[test]
@@ -125,20 +169,36 @@ fn an_unregistered_broker_is_in_no_isr_and_its_id_is_free_again() {
     let decision = bench.controller.unregister_broker(&request);
     bench.commit(&decision);
     let epoch = match &decision.records[..] {
-        [MetadataRecord::PartitionChange { change, .. }, MetadataRecord::UnregisterBroker { id, epoch }] => {
-            assert_eq!((id.0, &change.isr, change.leader), (2, &Some(ids(&[1])), Some(Some(BrokerId(1)))));
+        [
+            MetadataRecord::PartitionChange { change, .. },
+            MetadataRecord::UnregisterBroker { id, epoch },
+        ] => {
+            assert_eq!(
+                (id.0, &change.isr, change.leader),
+                (2, &Some(ids(&[1])), Some(Some(BrokerId(1))))
+            );
             *epoch
         }
         other => panic!("{other:?}"),
     };
-    assert_eq!(decision.events.last(), Some(&ClusterEvent::BrokerUnregistered { id: BrokerId(2) }));
+    assert_eq!(
+        decision.events.last(),
+        Some(&ClusterEvent::BrokerUnregistered { id: BrokerId(2) })
+    );
     assert!(bench.committed.broker(BrokerId(2)).is_none());
     let decision = bench.controller.unregister_broker(&request);
-    let Some(Response::UnregisterBroker(response)) = &decision.response else { panic!("{decision:?}") };
+    let Some(Response::UnregisterBroker(response)) = &decision.response else {
+        panic!("{decision:?}")
+    };
     assert_eq!(response.error_code, ErrorCode::BrokerIdNotRegistered.code());
     assert_eq!(decision.records, []);
     bench.register(2, 77);
-    assert!(bench.committed.broker(BrokerId(2)).is_some_and(|broker| broker.epoch > epoch));
+    assert!(
+        bench
+            .committed
+            .broker(BrokerId(2))
+            .is_some_and(|broker| broker.epoch > epoch)
+    );
 }
 
 #[test]
@@ -147,8 +207,13 @@ fn a_partition_on_brokers_that_are_all_away_is_refused() {
     bench.lose(3);
     let decision = bench.create_on("t", &[3]);
     assert_eq!(decision.records, []);
-    let Some(Response::CreateTopics(response)) = &decision.response else { panic!("{decision:?}") };
-    assert_eq!(response.topics[0].error_code, ErrorCode::InvalidReplicaAssignment.code());
+    let Some(Response::CreateTopics(response)) = &decision.response else {
+        panic!("{decision:?}")
+    };
+    assert_eq!(
+        response.topics[0].error_code,
+        ErrorCode::InvalidReplicaAssignment.code()
+    );
 }
 
 #[test]
@@ -172,13 +237,24 @@ fn the_older_way_to_alter_configs_unsets_what_it_does_not_name() {
         name: name.to_owned(),
         value: value.map(str::to_owned),
     };
-    assert_eq!(decision.records, [record("retention.ms", Some("3000")), record("segment.ms", None)]);
+    assert_eq!(
+        decision.records,
+        [
+            record("retention.ms", Some("3000")),
+            record("segment.ms", None)
+        ]
+    );
     let told = |name: &str, value: Option<&str>| ClusterEvent::ConfigChanged {
         topic: "t".into(),
         name: name.to_owned(),
         value: value.map(str::to_owned),
     };
-    assert_eq!(decision.events, [told("retention.ms", Some("3000")), told("segment.ms", None)]);
-    let Some(Response::AlterConfigs(response)) = &decision.response else { panic!("{decision:?}") };
+    assert_eq!(
+        decision.events,
+        [told("retention.ms", Some("3000")), told("segment.ms", None)]
+    );
+    let Some(Response::AlterConfigs(response)) = &decision.response else {
+        panic!("{decision:?}")
+    };
     assert_eq!(response.responses[0].error_code, 0);
 }

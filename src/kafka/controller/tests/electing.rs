@@ -9,31 +9,55 @@ const UNCLEAN: i8 = 1;
 
 impl Bench {
     fn elect(&mut self, kind: i8, topic: Option<&str>) -> (Vec<i16>, Decision) {
-        let asked = topic
-            .map(|name| vec![TopicPartitions::default().with_topic(wire(name)).with_partitions(vec![0])]);
-        let request = ElectLeadersRequest::default().with_election_type(kind).with_topic_partitions(asked);
+        let asked = topic.map(|name| {
+            vec![
+                TopicPartitions::default()
+                    .with_topic(wire(name))
+                    .with_partitions(vec![0]),
+            ]
+        });
+        let request = ElectLeadersRequest::default()
+            .with_election_type(kind)
+            .with_topic_partitions(asked);
         let decision = self.controller.elect_leaders(&request);
         self.commit(&decision);
-        let Some(Response::ElectLeaders(response)) = &decision.response else { panic!("{decision:?}") };
-        let results = response.replica_election_results.iter().flat_map(|topic| &topic.partition_result);
+        let Some(Response::ElectLeaders(response)) = &decision.response else {
+            panic!("{decision:?}")
+        };
+        let results = response
+            .replica_election_results
+            .iter()
+            .flat_map(|topic| &topic.partition_result);
         (results.map(|result| result.error_code).collect(), decision)
     }
 }
 
 fn elected(id: i32) -> PartitionChange {
-    PartitionChange { leader: Some(Some(BrokerId(id))), ..PartitionChange::default() }
+    PartitionChange {
+        leader: Some(Some(BrokerId(id))),
+        ..PartitionChange::default()
+    }
 }
 
 #[test]
 fn the_preferred_replica_leads_again_when_asked_once_it_is_in_sync() {
     let mut bench = Bench::new(3);
     bench.create_on("t", &[1, 2]);
-    assert_eq!(bench.elect(PREFERRED, Some("t")).0, [ErrorCode::ElectionNotNeeded.code()]);
+    assert_eq!(
+        bench.elect(PREFERRED, Some("t")).0,
+        [ErrorCode::ElectionNotNeeded.code()]
+    );
     bench.lose(1);
     let (errors, decision) = bench.elect(PREFERRED, Some("t"));
-    assert_eq!((errors, decision.records), (vec![ErrorCode::PreferredLeaderNotAvailable.code()], vec![]));
+    assert_eq!(
+        (errors, decision.records),
+        (vec![ErrorCode::PreferredLeaderNotAvailable.code()], vec![])
+    );
     bench.heartbeat(1, false);
-    assert_eq!(bench.elect(PREFERRED, Some("t")).0, [ErrorCode::PreferredLeaderNotAvailable.code()]);
+    assert_eq!(
+        bench.elect(PREFERRED, Some("t")).0,
+        [ErrorCode::PreferredLeaderNotAvailable.code()]
+    );
     bench.alter_isr("t", &[2, 1]);
     let (errors, decision) = bench.elect(PREFERRED, Some("t"));
     assert_eq!((errors, only_change(&decision)), (vec![0], elected(1)));
@@ -51,7 +75,10 @@ fn without_partitions_only_those_are_told_of_that_had_something_to_elect() {
     let (errors, decision) = bench.elect(PREFERRED, None);
     assert_eq!((errors, only_change(&decision)), (vec![0], elected(1)));
     assert_eq!(bench.elect(9, None).1.records, []);
-    assert_eq!(bench.elect(PREFERRED, Some("none")).0, [ErrorCode::UnknownTopicOrPartition.code()]);
+    assert_eq!(
+        bench.elect(PREFERRED, Some("none")).0,
+        [ErrorCode::UnknownTopicOrPartition.code()]
+    );
 }
 
 #[test]
@@ -59,14 +86,30 @@ fn an_unclean_election_by_hand_needs_a_partition_without_leader_and_a_replica_th
     let mut bench = Bench::new(3);
     bench.create_on("t", &[1, 2]);
     bench.lose(2);
-    assert_eq!(bench.elect(UNCLEAN, Some("t")).0, [ErrorCode::ElectionNotNeeded.code()]);
+    assert_eq!(
+        bench.elect(UNCLEAN, Some("t")).0,
+        [ErrorCode::ElectionNotNeeded.code()]
+    );
     bench.lose(1);
-    assert_eq!(bench.elect(UNCLEAN, Some("t")).0, [ErrorCode::EligibleLeadersNotAvailable.code()]);
+    assert_eq!(
+        bench.elect(UNCLEAN, Some("t")).0,
+        [ErrorCode::EligibleLeadersNotAvailable.code()]
+    );
     bench.heartbeat(2, false);
-    assert_eq!(bench.first("t").1.leader, None, "no unclean election was requested");
+    assert_eq!(
+        bench.first("t").1.leader,
+        None,
+        "no unclean election was requested"
+    );
     let (errors, decision) = bench.elect(UNCLEAN, Some("t"));
     assert_eq!(errors, [0]);
-    assert_eq!(only_change(&decision), PartitionChange { isr: Some(ids(&[2])), ..elected(2) });
+    assert_eq!(
+        only_change(&decision),
+        PartitionChange {
+            isr: Some(ids(&[2])),
+            ..elected(2)
+        }
+    );
 }
 
 #[test]
@@ -77,12 +120,20 @@ fn a_partition_without_leader_gets_one_when_unclean_elections_are_switched_on() 
     bench.lose(1);
     bench.heartbeat(2, false);
     let decision = bench.set_config("t", "unclean.leader.election.enable", "true");
-    let [MetadataRecord::Config { .. }, MetadataRecord::PartitionChange { change, .. }] =
-        &decision.records[..]
+    let [
+        MetadataRecord::Config { .. },
+        MetadataRecord::PartitionChange { change, .. },
+    ] = &decision.records[..]
     else {
         panic!("{decision:?}")
     };
-    assert_eq!(*change, PartitionChange { isr: Some(ids(&[2])), ..elected(2) });
+    assert_eq!(
+        *change,
+        PartitionChange {
+            isr: Some(ids(&[2])),
+            ..elected(2)
+        }
+    );
 }
 
 #[test]
@@ -117,9 +168,17 @@ fn a_broker_gets_leaderships_back_only_above_the_allowed_imbalance() {
     bench.alter_isr("b", &[2, 1]);
     assert_eq!(bench.elect(PREFERRED, Some("a")).0, [0]);
     for (percentage, elections) in [("50", 0), ("49", 1)] {
-        bench.controller.config.set("leader.imbalance.per.broker.percentage", percentage).unwrap();
+        bench
+            .controller
+            .config
+            .set("leader.imbalance.per.broker.percentage", percentage)
+            .unwrap();
         let mut decision = Decision::default();
         bench.controller.balance_leaders(&mut decision);
-        assert_eq!(decision.records.len(), elections, "half of its partitions, with {percentage} %");
+        assert_eq!(
+            decision.records.len(),
+            elections,
+            "half of its partitions, with {percentage} %"
+        );
     }
 }

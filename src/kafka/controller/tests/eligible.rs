@@ -7,9 +7,19 @@ use tabmq_protocol::messages::update_features_request::FeatureUpdateKey;
 /// Three brokers, and a topic with a replica on each of them and a `min.insync.replicas` of 2.
 fn bench() -> Bench {
     let mut bench = Bench::new(3);
-    bench.controller.config.set("min.insync.replicas", "2").unwrap();
+    bench
+        .controller
+        .config
+        .set("min.insync.replicas", "2")
+        .unwrap();
     let decision = bench.update(ELR_FEATURE, 1, 1).1;
-    assert_eq!(decision.records, [MetadataRecord::FeatureLevel { name: ELR_FEATURE.to_owned(), level: 1 }]);
+    assert_eq!(
+        decision.records,
+        [MetadataRecord::FeatureLevel {
+            name: ELR_FEATURE.to_owned(),
+            level: 1
+        }]
+    );
     bench.create_on("t", &[1, 2, 3]);
     bench
 }
@@ -23,7 +33,9 @@ impl Bench {
         let request = UpdateFeaturesRequest::default().with_feature_updates(vec![update]);
         let decision = self.controller.update_features(&request);
         self.commit(&decision);
-        let Some(Response::UpdateFeatures(response)) = &decision.response else { panic!("{decision:?}") };
+        let Some(Response::UpdateFeatures(response)) = &decision.response else {
+            panic!("{decision:?}")
+        };
         (response.error_code, decision)
     }
 
@@ -38,7 +50,12 @@ impl Bench {
     /// The ISR, the ELR, the last known leader and the leader of the topic's partition.
     fn standing(&self) -> (Vec<BrokerId>, Vec<BrokerId>, Vec<BrokerId>, Option<i32>) {
         let state = self.first("t").1;
-        (state.isr, state.elr, state.last_known_elr, state.leader.map(|id| id.0))
+        (
+            state.isr,
+            state.elr,
+            state.last_known_elr,
+            state.leader.map(|id| id.0),
+        )
     }
 }
 
@@ -47,7 +64,11 @@ fn a_new_cluster_begins_with_all_features() {
     let config = BrokerConfig::new(Profile::Lab, BrokerId(1), vec![BrokerId(1)]);
     let mut controller = Controller::new(&config, Rng::new(7));
     controller.activate(Instant(5), MetadataImage::default());
-    assert!(controller.next_deadline().is_some_and(|at| at <= Instant(5)));
+    assert!(
+        controller
+            .next_deadline()
+            .is_some_and(|at| at <= Instant(5))
+    );
     let decision = controller.tick(Instant(5));
     let features = decision.records.iter().map(|record| match record {
         MetadataRecord::FeatureLevel { name, level } => (name.as_str(), *level),
@@ -73,21 +94,34 @@ fn an_older_cluster_gets_the_features_that_it_never_had_and_keeps_those_that_wer
     };
     let replayed = |records: Vec<MetadataRecord>| {
         let mut image = MetadataImage::default();
-        records.iter().for_each(|record| image.replay(record, &mut Changes::default()));
+        records
+            .iter()
+            .for_each(|record| image.replay(record, &mut Changes::default()));
         image
     };
     let raised = |levels: &[(&str, i16)]| {
         let config = BrokerConfig::new(Profile::Lab, BrokerId(1), vec![BrokerId(1)]);
         let mut controller = Controller::new(&config, Rng::new(7));
         // Through a snapshot, which must remember a level of 0.
-        controller.activate(Instant(5), replayed(replayed(levels.iter().map(level).collect()).records()));
+        controller.activate(
+            Instant(5),
+            replayed(replayed(levels.iter().map(level).collect()).records()),
+        );
         controller.tick(Instant(5)).records
     };
-    let newer = [("group.version", 1), ("share.version", 2), ("transaction.version", 2)];
+    let newer = [
+        ("group.version", 1),
+        ("share.version", 2),
+        ("transaction.version", 2),
+    ];
     let all: Vec<MetadataRecord> = newer.iter().map(level).collect();
     assert_eq!(raised(&[(ELR_FEATURE, 1), ("metadata.version", 27)]), all);
     assert_eq!(raised(&[("metadata.version", 27)]), all);
-    let chosen = [("metadata.version", 27), ("group.version", 0), ("share.version", 1)];
+    let chosen = [
+        ("metadata.version", 27),
+        ("group.version", 0),
+        ("share.version", 1),
+    ];
     assert_eq!(raised(&chosen), [level(&newer[2])]);
 }
 
@@ -112,8 +146,11 @@ fn who_leaves_an_isr_below_the_minimum_is_eligible_until_the_minimum_is_met() {
         MetadataRecord::PartitionChange { change, .. } => Some(change.clone()),
         _ => None,
     });
-    let expected =
-        PartitionChange { isr: Some(ids(&[1])), elr: Some(ids(&[2])), ..PartitionChange::default() };
+    let expected = PartitionChange {
+        isr: Some(ids(&[1])),
+        elr: Some(ids(&[2])),
+        ..PartitionChange::default()
+    };
     assert_eq!(change, Some(expected));
     bench.lose(1);
     assert_eq!(bench.standing(), (vec![], ids(&[2, 1]), ids(&[1]), None));
@@ -161,12 +198,20 @@ fn a_lower_minimum_that_is_met_takes_eligibility_away_where_somebody_leads() {
     bench.lose(3);
     bench.lose(2);
     let decision = bench.set_config("t", "min.insync.replicas", "1");
-    let [MetadataRecord::Config { .. }, MetadataRecord::PartitionChange { change, .. }] =
-        &decision.records[..]
+    let [
+        MetadataRecord::Config { .. },
+        MetadataRecord::PartitionChange { change, .. },
+    ] = &decision.records[..]
     else {
         panic!("{decision:?}")
     };
-    assert_eq!(*change, PartitionChange { elr: Some(vec![]), ..PartitionChange::default() });
+    assert_eq!(
+        *change,
+        PartitionChange {
+            elr: Some(vec![]),
+            ..PartitionChange::default()
+        }
+    );
 }
 
 #[test]
@@ -179,7 +224,10 @@ fn a_new_controller_takes_eligibility_away_if_the_minimum_was_lowered_just_befor
     next.activate(bench.now, bench.committed.clone());
     next.begins = false;
     assert!(next.next_deadline().is_some_and(|at| at <= bench.now));
-    let cleared = PartitionChange { elr: Some(vec![]), ..PartitionChange::default() };
+    let cleared = PartitionChange {
+        elr: Some(vec![]),
+        ..PartitionChange::default()
+    };
     assert_eq!(only_change(&next.tick(bench.now)), cleared);
 }
 

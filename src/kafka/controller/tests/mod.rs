@@ -11,10 +11,12 @@ use tabmq_base::config::Profile;
 use tabmq_base::types::{LeaderEpoch, Offset, PartitionIndex, TopicId, TopicName, Uuid};
 use tabmq_protocol::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use tabmq_protocol::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic};
-use tabmq_protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
+use tabmq_protocol::messages::incremental_alter_configs_request::{
+    AlterConfigsResource, AlterableConfig,
+};
 use tabmq_protocol::messages::{
-    self, AlterPartitionRequest, BrokerHeartbeatRequest, BrokerRegistrationRequest, CreateTopicsRequest,
-    IncrementalAlterConfigsRequest, broker_registration_request,
+    self, AlterPartitionRequest, BrokerHeartbeatRequest, BrokerRegistrationRequest,
+    CreateTopicsRequest, IncrementalAlterConfigsRequest, broker_registration_request,
 };
 use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
@@ -33,7 +35,12 @@ impl Bench {
         controller.activate(Instant(0), MetadataImage::default());
         // A cluster from before features were introduced.
         controller.begins = false;
-        let mut bench = Self { controller, committed: MetadataImage::default(), end: 1, now: Instant(0) };
+        let mut bench = Self {
+            controller,
+            committed: MetadataImage::default(),
+            end: 1,
+            now: Instant(0),
+        };
         for id in 1..=brokers {
             bench.register(id, id as u128);
             bench.heartbeat(id, false);
@@ -62,7 +69,9 @@ impl Bench {
             .with_incarnation_id(Uuid::from_u128(incarnation))
             .with_previous_broker_epoch(previous_epoch)
             .with_listeners(vec![listener]);
-        let decision = self.controller.register_broker(self.now, &request, Offset(self.end));
+        let decision = self
+            .controller
+            .register_broker(self.now, &request, Offset(self.end));
         self.commit(&decision);
         decision
     }
@@ -87,7 +96,9 @@ impl Bench {
         let request = CreateTopicsRequest::default().with_topics(vec![topic]);
         let decision = self.controller.create_topics(&request, Default::default());
         self.commit(&decision);
-        let Some(Response::CreateTopics(response)) = &decision.response else { panic!("{decision:?}") };
+        let Some(Response::CreateTopics(response)) = &decision.response else {
+            panic!("{decision:?}")
+        };
         (response.topics[0].error_code, decision)
     }
 
@@ -111,28 +122,38 @@ impl Bench {
     fn alter_isr(&mut self, name: &str, isr: &[i32]) -> (i16, Decision) {
         let (id, state) = self.first(name);
         let leader = state.leader.unwrap();
-        let members = isr.iter().map(|id| BrokerState::default().with_broker_id(messages::BrokerId(*id)));
+        let members = isr
+            .iter()
+            .map(|id| BrokerState::default().with_broker_id(messages::BrokerId(*id)));
         let partition = PartitionData::default()
             .with_partition_index(0)
             .with_leader_epoch(state.leader_epoch.0)
             .with_partition_epoch(state.partition_epoch.0)
             .with_new_isr_with_epochs(members.map(|member| member.with_broker_epoch(-1)).collect());
-        let topic = TopicData::default().with_topic_id(id.0).with_partitions(vec![partition]);
+        let topic = TopicData::default()
+            .with_topic_id(id.0)
+            .with_partitions(vec![partition]);
         let request = AlterPartitionRequest::default()
             .with_broker_id(messages::BrokerId(leader.0))
             .with_broker_epoch(self.committed.broker(leader).unwrap().epoch.0)
             .with_topics(vec![topic]);
         let decision = self.controller.alter_partition(&request);
         self.commit(&decision);
-        let Some(Response::AlterPartition(response)) = &decision.response else { panic!("{decision:?}") };
+        let Some(Response::AlterPartition(response)) = &decision.response else {
+            panic!("{decision:?}")
+        };
         (response.topics[0].partitions[0].error_code, decision)
     }
 
     /// Lets a broker's session end, so that the controller fences the broker. All others send heartbeats.
     fn lose(&mut self, id: i32) -> Decision {
         self.now = self.now + Duration::from_millis(900);
-        let others: Vec<BrokerId> =
-            self.committed.brokers().filter(|(_, broker)| !broker.fenced).map(|(id, _)| id).collect();
+        let others: Vec<BrokerId> = self
+            .committed
+            .brokers()
+            .filter(|(_, broker)| !broker.fenced)
+            .map(|(id, _)| id)
+            .collect();
         for other in others.into_iter().filter(|other| other.0 != id) {
             self.heartbeat(other.0, false);
         }
@@ -160,7 +181,10 @@ impl Bench {
     /// A topic's first partition.
     fn first(&self, name: &str) -> (TopicId, PartitionState) {
         let (id, topic) = self.committed.topic_named(&TopicName::from(name)).unwrap();
-        (id, topic.partitions.get(&PartitionIndex(0)).unwrap().clone())
+        (
+            id,
+            topic.partitions.get(&PartitionIndex(0)).unwrap().clone(),
+        )
     }
 
     fn states(&self, name: &str) -> Vec<PartitionState> {

@@ -4,15 +4,21 @@ use super::*;
 use tabmq_protocol::messages::alter_partition_reassignments_request::{
     ReassignablePartition, ReassignableTopic,
 };
-use tabmq_protocol::messages::{AlterPartitionReassignmentsRequest, ListPartitionReassignmentsRequest};
+use tabmq_protocol::messages::{
+    AlterPartitionReassignmentsRequest, ListPartitionReassignmentsRequest,
+};
 
 impl Bench {
     /// Reassigns partition 0 of a topic, or cancels its reassignment if `replicas` is `None`. Returns the error and the
     /// decision.
     fn reassign(&mut self, name: &str, replicas: Option<&[i32]>) -> (i16, Decision) {
         let replicas = replicas.map(|ids| ids.iter().map(|id| messages::BrokerId(*id)).collect());
-        let partition = ReassignablePartition::default().with_partition_index(0).with_replicas(replicas);
-        let topic = ReassignableTopic::default().with_name(wire(name)).with_partitions(vec![partition]);
+        let partition = ReassignablePartition::default()
+            .with_partition_index(0)
+            .with_replicas(replicas);
+        let topic = ReassignableTopic::default()
+            .with_name(wire(name))
+            .with_partitions(vec![partition]);
         let request = AlterPartitionReassignmentsRequest::default().with_topics(vec![topic]);
         let decision = self.controller.alter_partition_reassignments(&request);
         self.commit(&decision);
@@ -26,7 +32,9 @@ impl Bench {
     fn ongoing(&self) -> Vec<(String, Vec<i32>, Vec<i32>)> {
         let request = ListPartitionReassignmentsRequest::default().with_topics(None);
         let decision = self.controller.list_partition_reassignments(&request);
-        let Some(Response::ListPartitionReassignments(response)) = decision.response else { panic!() };
+        let Some(Response::ListPartitionReassignments(response)) = decision.response else {
+            panic!()
+        };
         let plain = |ids: &[messages::BrokerId]| ids.iter().map(|id| id.0).collect();
         let topics = response.topics.iter().flat_map(|topic| {
             topic.partitions.iter().map(|partition| {
@@ -99,7 +107,10 @@ fn nothing_is_done_before_all_that_are_to_stay_are_in_sync() {
     assert!(bench.first("t").1.is_reassigning());
     bench.alter_isr("t", &[1, 2, 4, 3]);
     let state = bench.first("t").1;
-    assert_eq!((state.replicas, state.isr, state.leader), (ids(&[3, 4]), ids(&[4, 3]), Some(BrokerId(3))));
+    assert_eq!(
+        (state.replicas, state.isr, state.leader),
+        (ids(&[3, 4]), ids(&[4, 3]), Some(BrokerId(3)))
+    );
 }
 
 #[test]
@@ -122,7 +133,10 @@ fn a_lagging_replica_delays_a_reassignment_only_if_the_partition_gets_fewer_repl
 fn cancelling_takes_the_new_replicas_off_and_keeps_the_old_ones() {
     let mut bench = Bench::new(5);
     bench.create_on("t", &[1, 2]);
-    assert_eq!(bench.reassign("t", None).0, ErrorCode::NoReassignmentInProgress.code());
+    assert_eq!(
+        bench.reassign("t", None).0,
+        ErrorCode::NoReassignmentInProgress.code()
+    );
     bench.reassign("t", Some(&[3, 4]));
     bench.alter_isr("t", &[1, 2, 3]);
     let (error, decision) = bench.reassign("t", None);
@@ -148,12 +162,18 @@ fn cancelling_is_refused_when_only_new_replicas_are_in_sync_unless_unclean_elect
     bench.lose(1);
     assert_eq!(bench.first("t").1.isr, ids(&[3]));
     let (error, decision) = bench.reassign("t", None);
-    assert_eq!((error, decision.records), (ErrorCode::InvalidReplicaAssignment.code(), vec![]));
+    assert_eq!(
+        (error, decision.records),
+        (ErrorCode::InvalidReplicaAssignment.code(), vec![])
+    );
     bench.set_config("t", "unclean.leader.election.enable", "true");
     let (error, _) = bench.reassign("t", None);
     assert_eq!(error, 0);
     let state = bench.first("t").1;
-    assert_eq!((state.replicas, state.isr, state.leader), (ids(&[1]), ids(&[1]), None));
+    assert_eq!(
+        (state.replicas, state.isr, state.leader),
+        (ids(&[1]), ids(&[1]), None)
+    );
 }
 
 #[test]
@@ -166,7 +186,10 @@ fn another_target_replaces_the_first_one() {
     assert_eq!(error, 0);
     let state = bench.first("t").1;
     // The first reassignment was adding broker 3, which the second one drops. Broker 4 still counts as added.
-    assert_eq!((state.replicas, state.isr), (ids(&[4, 5, 1, 2]), ids(&[1, 2])));
+    assert_eq!(
+        (state.replicas, state.isr),
+        (ids(&[4, 5, 1, 2]), ids(&[1, 2]))
+    );
     assert_eq!((state.adding, state.removing), (ids(&[4, 5]), ids(&[1, 2])));
     bench.reassign("t", Some(&[1, 2]));
     assert!(!bench.first("t").1.is_reassigning());
@@ -186,6 +209,10 @@ fn what_can_not_be_is_refused_with_kafkas_code_and_no_record() {
     ];
     for (name, replicas, error) in refused {
         let (code, decision) = bench.reassign(name, replicas);
-        assert_eq!((code, decision.records.len()), (error.code(), 0), "{name} {replicas:?}");
+        assert_eq!(
+            (code, decision.records.len()),
+            (error.code(), 0),
+            "{name} {replicas:?}"
+        );
     }
 }

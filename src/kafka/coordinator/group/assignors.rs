@@ -27,7 +27,10 @@ pub fn assign(
     members: &SortedMap<String, Candidate>,
     counts: &SortedMap<TopicId, usize>,
 ) -> SortedMap<String, Target> {
-    let mut targets = members.keys().map(|id| (id.clone(), Target::new())).collect();
+    let mut targets = members
+        .keys()
+        .map(|id| (id.clone(), Target::new()))
+        .collect();
     match assignor {
         SIMPLE => simple(members, counts, &mut targets),
         "range" => range(members, counts, &mut targets),
@@ -45,15 +48,21 @@ fn simple(
 ) {
     let mut turn = 0;
     for (topic, count) in counts {
-        let subscribers: Vec<&String> =
-            members.iter().filter(|(_, member)| member.topics.contains(topic)).map(|(id, _)| id).collect();
+        let subscribers: Vec<&String> = members
+            .iter()
+            .filter(|(_, member)| member.topics.contains(topic))
+            .map(|(id, _)| id)
+            .collect();
         let all: Vec<LogId> = places(*topic, *count).collect();
         if subscribers.is_empty() || all.is_empty() {
             continue;
         }
         // Each topic begins with another member, so that topics of one partition do not all go to the first.
         for at in 0..all.len().max(subscribers.len()) {
-            let (id, place) = (subscribers.get((turn + at) % subscribers.len()), all.get(at % all.len()));
+            let (id, place) = (
+                subscribers.get((turn + at) % subscribers.len()),
+                all.get(at % all.len()),
+            );
             if let (Some(target), Some(place)) = (id.and_then(|id| targets.get_mut(*id)), place) {
                 target.insert(*place);
             }
@@ -63,7 +72,10 @@ fn simple(
 }
 
 fn places(topic_id: TopicId, count: usize) -> impl Iterator<Item = LogId> {
-    (0..count as i32).map(move |index| LogId { topic_id, partition: index.into() })
+    (0..count as i32).map(move |index| LogId {
+        topic_id,
+        partition: index.into(),
+    })
 }
 
 /// Gives each subscriber of a topic consecutive partitions, in the order of instance ids and then of member ids. Topics with
@@ -75,11 +87,18 @@ fn range(
 ) {
     let mut order: Vec<(&String, &Candidate)> = members.iter().collect();
     let place = |(id, member): &(&String, &Candidate)| {
-        (member.instance.is_none(), member.instance.clone(), (*id).clone())
+        (
+            member.instance.is_none(),
+            member.instance.clone(),
+            (*id).clone(),
+        )
     };
     sort_short(&mut order, |a, b| place(a) < place(b));
     for (topic, count) in counts {
-        let subscribers: Vec<_> = order.iter().filter(|(_, member)| member.topics.contains(topic)).collect();
+        let subscribers: Vec<_> = order
+            .iter()
+            .filter(|(_, member)| member.topics.contains(topic))
+            .collect();
         let (each, extra) = match subscribers.len() {
             0 => continue,
             subscribed => (count / subscribed, count % subscribed),
@@ -109,8 +128,10 @@ fn uniform(
         usize::try_from(place.partition.0).is_ok_and(|index| index < count)
     };
     for (id, member) in members.values().enumerate() {
-        for place in
-            member.before.iter().filter(|place| exists(place) && member.topics.contains(&place.topic_id))
+        for place in member
+            .before
+            .iter()
+            .filter(|place| exists(place) && member.topics.contains(&place.topic_id))
         {
             if !owners.contains_key(place) {
                 owners.insert(*place, id);
@@ -127,8 +148,10 @@ fn uniform(
             .collect()
     };
     // First the topics with the fewest subscribers, because their partitions have the least choice.
-    let mut topics: Vec<_> =
-        counts.iter().map(|(topic, count)| (subscribers(topic), *topic, *count)).collect();
+    let mut topics: Vec<_> = counts
+        .iter()
+        .map(|(topic, count)| (subscribers(topic), *topic, *count))
+        .collect();
     topics.retain(|(subscribers, ..)| !subscribers.is_empty());
     sort_short(&mut topics, |a, b| (a.0.len(), a.1) < (b.0.len(), b.1));
     let mut unbalanced = true;
@@ -137,7 +160,9 @@ fn uniform(
         unbalanced = false;
         for (subscribers, topic, count) in &topics {
             for place in places(*topic, *count) {
-                let Some(least) = subscribers.iter().copied().min_by_key(|id| loads[*id]) else { continue };
+                let Some(least) = subscribers.iter().copied().min_by_key(|id| loads[*id]) else {
+                    continue;
+                };
                 let owner = owners.get(&place).copied();
                 if owner.is_some_and(|owner| loads[owner] <= loads[least] + 1) {
                     continue;
@@ -168,7 +193,10 @@ mod tests {
     }
 
     fn member(topics: &[u128]) -> Candidate {
-        Candidate { topics: topics.iter().map(|number| topic(*number)).collect(), ..Candidate::default() }
+        Candidate {
+            topics: topics.iter().map(|number| topic(*number)).collect(),
+            ..Candidate::default()
+        }
     }
 
     fn sizes(targets: &SortedMap<String, Target>) -> Vec<usize> {
@@ -177,10 +205,25 @@ mod tests {
 
     #[test]
     fn range_divides_topics_with_as_many_partitions_in_the_same_way() {
-        let members = SortedMap::from([("a".to_owned(), member(&[1, 2])), ("b".to_owned(), member(&[1, 2]))]);
-        let targets = assign("range", &members, &SortedMap::from([(topic(1), 3), (topic(2), 3)]));
-        let of_a: Vec<_> = targets.get("a").unwrap().iter().map(|p| (p.topic_id, p.partition.0)).collect();
-        assert_eq!(of_a, [(topic(1), 0), (topic(1), 1), (topic(2), 0), (topic(2), 1)]);
+        let members = SortedMap::from([
+            ("a".to_owned(), member(&[1, 2])),
+            ("b".to_owned(), member(&[1, 2])),
+        ]);
+        let targets = assign(
+            "range",
+            &members,
+            &SortedMap::from([(topic(1), 3), (topic(2), 3)]),
+        );
+        let of_a: Vec<_> = targets
+            .get("a")
+            .unwrap()
+            .iter()
+            .map(|p| (p.topic_id, p.partition.0))
+            .collect();
+        assert_eq!(
+            of_a,
+            [(topic(1), 0), (topic(1), 1), (topic(2), 0), (topic(2), 1)]
+        );
         assert_eq!(sizes(&targets), [4, 2]);
     }
 
@@ -193,17 +236,30 @@ mod tests {
         members.insert("b".to_owned(), member(&[1]));
         let second = assign("uniform", &members, &counts);
         assert_eq!(sizes(&second), [3, 3]);
-        assert!(second.get("a").unwrap().iter().all(|place| first.get("a").unwrap().contains(place)));
+        assert!(
+            second
+                .get("a")
+                .unwrap()
+                .iter()
+                .all(|place| first.get("a").unwrap().contains(place))
+        );
     }
 
     #[test]
     fn simple_gives_every_partition_and_every_member_something() {
         for (count, size) in [(1usize, 3usize), (3, 1), (3, 2), (2, 5), (4, 4)] {
-            let members: SortedMap<_, _> = (0..size).map(|at| (format!("m{at}"), member(&[1]))).collect();
+            let members: SortedMap<_, _> = (0..size)
+                .map(|at| (format!("m{at}"), member(&[1])))
+                .collect();
             let targets = assign(SIMPLE, &members, &SortedMap::from([(topic(1), count)]));
-            assert!(targets.values().all(|target| !target.is_empty()), "{targets:?}");
-            let given: SortedSet<LogId> =
-                targets.values().flat_map(|target| target.iter().copied()).collect();
+            assert!(
+                targets.values().all(|target| !target.is_empty()),
+                "{targets:?}"
+            );
+            let given: SortedSet<LogId> = targets
+                .values()
+                .flat_map(|target| target.iter().copied())
+                .collect();
             assert_eq!(given.len(), count);
         }
     }

@@ -100,7 +100,10 @@ impl Member {
 
     /// The member's metadata for `protocol`.
     pub(super) fn metadata(&self, protocol: Option<&str>) -> Option<Bytes> {
-        let protocol = self.protocols.iter().find(|one| Some(one.name.as_str()) == protocol);
+        let protocol = self
+            .protocols
+            .iter()
+            .find(|one| Some(one.name.as_str()) == protocol);
         protocol.map(|protocol| protocol.metadata.clone())
     }
 
@@ -169,9 +172,17 @@ impl ClassicGroup {
     /// A group as in its last record. `None`: the log has only offsets of the group.
     pub(super) fn written(id: String, value: Option<&GroupValue>) -> Self {
         let mut group = ClassicGroup::simple(id, None);
-        let Some(value) = value.cloned() else { return group };
-        group.state = if value.members.is_empty() { State::Empty } else { State::Stable };
-        group.state_since = value.state_timestamp.map(|since| Instant(since.max(0) as u64));
+        let Some(value) = value.cloned() else {
+            return group;
+        };
+        group.state = if value.members.is_empty() {
+            State::Empty
+        } else {
+            State::Stable
+        };
+        group.state_since = value
+            .state_timestamp
+            .map(|since| Instant(since.max(0) as u64));
         group.generation = value.generation;
         group.protocol_type = Some(value.protocol_type).filter(|name| !name.is_empty());
         group.leader = value.leader;
@@ -182,16 +193,23 @@ impl ClassicGroup {
                 instance: member.instance_id,
                 client_id: member.client_id,
                 client_host: member.client_host,
-                rebalance_timeout_ms: member.rebalance_timeout_ms.unwrap_or(member.session_timeout_ms),
+                rebalance_timeout_ms: member
+                    .rebalance_timeout_ms
+                    .unwrap_or(member.session_timeout_ms),
                 session_timeout_ms: member.session_timeout_ms,
-                protocols: vec![Protocol { name, metadata: member.subscription }],
+                protocols: vec![Protocol {
+                    name,
+                    metadata: member.subscription,
+                }],
                 assignment: member.assignment,
                 awaiting_join: None,
                 awaiting_sync: None,
                 is_new: false,
             };
             if let Some(instance) = &member.instance {
-                group.static_members.insert(instance.clone(), member.id.clone());
+                group
+                    .static_members
+                    .insert(instance.clone(), member.id.clone());
             }
             group.members.insert(member.id.clone(), member);
         }
@@ -253,7 +271,9 @@ impl ClassicGroup {
 
     /// Number of members that have joined the next generation.
     pub(super) fn joined_count(&self) -> usize {
-        self.members().filter(|member| member.awaiting_join.is_some()).count()
+        self.members()
+            .filter(|member| member.awaiting_join.is_some())
+            .count()
     }
 
     /// True if every member has joined and every member id that was given out has been used.
@@ -263,12 +283,20 @@ impl ClassicGroup {
 
     /// The longest rebalance timeout of the members.
     pub(super) fn rebalance_timeout(&self) -> Duration {
-        let longest = self.members().map(|member| member.rebalance_timeout_ms).max().unwrap_or(0);
+        let longest = self
+            .members()
+            .map(|member| member.rebalance_timeout_ms)
+            .max()
+            .unwrap_or(0);
         Duration::from_millis(longest.max(0) as u64)
     }
 
     /// Checks that `member` belongs to the group, and that it is the static member `instance` if that is given.
-    pub(super) fn validate_member(&self, member: &str, instance: Option<&str>) -> Result<(), ErrorCode> {
+    pub(super) fn validate_member(
+        &self,
+        member: &str,
+        instance: Option<&str>,
+    ) -> Result<(), ErrorCode> {
         if let Some(instance) = instance {
             match self.static_member_id(instance) {
                 None => return Err(ErrorCode::UnknownMemberId),
@@ -276,7 +304,11 @@ impl ClassicGroup {
                 Some(_) => {}
             }
         }
-        if self.members.contains_key(member) { Ok(()) } else { Err(ErrorCode::UnknownMemberId) }
+        if self.members.contains_key(member) {
+            Ok(())
+        } else {
+            Err(ErrorCode::UnknownMemberId)
+        }
     }
 
     /// True if a member with these protocols would have one in common with all others.
@@ -284,7 +316,8 @@ impl ClassicGroup {
         if self.state == State::Empty {
             return !protocol_type.is_empty() && !protocols.is_empty();
         }
-        let shared = |protocol: &Protocol| self.members().all(|member| member.supports(&protocol.name));
+        let shared =
+            |protocol: &Protocol| self.members().all(|member| member.supports(&protocol.name));
         self.protocol_type() == Some(protocol_type) && protocols.iter().any(shared)
     }
 
@@ -297,7 +330,8 @@ impl ClassicGroup {
             self.leader = Some(member.id.clone());
         }
         if let Some(instance) = &member.instance {
-            self.static_members.insert(instance.clone(), member.id.clone());
+            self.static_members
+                .insert(instance.clone(), member.id.clone());
         }
         self.pending_join.remove(&member.id);
         self.members.insert(member.id.clone(), member);
@@ -326,7 +360,8 @@ impl ClassicGroup {
         new.awaiting_sync = None;
         new.is_new = false;
         if let Some(instance) = &new.instance {
-            self.static_members.insert(instance.clone(), new_id.to_owned());
+            self.static_members
+                .insert(instance.clone(), new_id.to_owned());
         }
         self.members.insert(new_id.to_owned(), new);
         if self.is_leader(old_id) {
@@ -341,9 +376,16 @@ impl ClassicGroup {
     /// Makes sure that the leader is a member that has joined the next generation. False if none has.
     pub(super) fn elect_joined_leader(&mut self) -> bool {
         let joined = |member: &Member| member.awaiting_join.is_some();
-        let leads = self.leader.as_ref().and_then(|leader| self.members.get(leader)).is_some_and(joined);
+        let leads = self
+            .leader
+            .as_ref()
+            .and_then(|leader| self.members.get(leader))
+            .is_some_and(joined);
         if !leads {
-            let Some(next) = self.members().find(|member| joined(member)).map(|member| member.id.clone())
+            let Some(next) = self
+                .members()
+                .find(|member| joined(member))
+                .map(|member| member.id.clone())
             else {
                 return false;
             };
@@ -357,12 +399,19 @@ impl ClassicGroup {
         let mut votes: SortedMap<&str, usize> = SortedMap::new();
         for member in self.members() {
             let shared = |name: &str| self.members().all(|other| other.supports(name));
-            if let Some(vote) = member.protocols.iter().find(|protocol| shared(&protocol.name)) {
+            if let Some(vote) = member
+                .protocols
+                .iter()
+                .find(|protocol| shared(&protocol.name))
+            {
                 *votes.entry(&vote.name).or_default() += 1;
             }
         }
         let most = votes.values().copied().max()?;
-        votes.iter().find(|(_, count)| **count == most).map(|(name, _)| (*name).to_owned())
+        votes
+            .iter()
+            .find(|(_, count)| **count == most)
+            .map(|(name, _)| (*name).to_owned())
     }
 
     /// Changes the state, and emits an event with the reason.
@@ -372,7 +421,12 @@ impl ClassicGroup {
             State::PreparingRebalance => &[State::Empty, State::CompletingRebalance, State::Stable],
             State::Stable => &[State::CompletingRebalance],
         };
-        assert!(allowed.contains(&self.state), "group {} from {:?} to {state:?}", self.id, self.state);
+        assert!(
+            allowed.contains(&self.state),
+            "group {} from {:?} to {state:?}",
+            self.id,
+            self.state
+        );
         self.previous = Some(self.state);
         self.state = state;
         self.state_since = Some(turn.date());
@@ -386,14 +440,15 @@ impl ClassicGroup {
             host: member.client_host.clone(),
             is_static: member.instance.is_some(),
         });
-        turn.fx.event_because(reason, |reason| ClusterEvent::GroupState {
-            group: self.id.clone(),
-            kind: "classic",
-            state,
-            generation: self.generation,
-            members: members.collect(),
-            reason,
-        });
+        turn.fx
+            .event_because(reason, |reason| ClusterEvent::GroupState {
+                group: self.id.clone(),
+                kind: "classic",
+                state,
+                generation: self.generation,
+                members: members.collect(),
+                reason,
+            });
     }
 
     /// The group's record, with `assignment` for its members.
@@ -422,7 +477,10 @@ impl ClassicGroup {
             state_timestamp: self.state_since.map(Instant::as_timestamp),
             members: Vec::new(),
         };
-        GroupRecord::Group { group: self.id.clone(), value: Some(value) }
+        GroupRecord::Group {
+            group: self.id.clone(),
+            value: Some(value),
+        }
     }
 
     fn record_of(&self, members: Vec<MemberValue>) -> GroupRecord {
@@ -434,7 +492,10 @@ impl ClassicGroup {
             state_timestamp: self.state_since.map(Instant::as_timestamp),
             members,
         };
-        GroupRecord::Group { group: self.id.clone(), value: Some(value) }
+        GroupRecord::Group {
+            group: self.id.clone(),
+            value: Some(value),
+        }
     }
 
     /// The topics that the members subscribe to. `None` if this is not a consumer group or a member's metadata can't be
@@ -445,7 +506,9 @@ impl ClassicGroup {
         }
         let mut topics = SortedSet::new();
         for member in self.members() {
-            topics.extend(subscription_topics(&member.metadata(self.protocol.as_deref())?)?);
+            topics.extend(subscription_topics(
+                &member.metadata(self.protocol.as_deref())?,
+            )?);
         }
         Some(topics)
     }
@@ -457,10 +520,16 @@ impl ClassicGroup {
         }
         self.announce(turn, self.state.name(), reason);
         if self.size() > turn.shared.settings.group_size_max {
-            self.prepare_rebalance(turn, coded!("groupTooLarge", "the group is larger than group.max.size"));
+            self.prepare_rebalance(
+                turn,
+                coded!("groupTooLarge", "the group is larger than group.max.size"),
+            );
         } else if self.size() > 0 && self.leader.is_none() {
             // It was a consumer group, and a member has left.
-            self.prepare_rebalance(turn, coded!("notDivided", "no leader has divided the partitions"));
+            self.prepare_rebalance(
+                turn,
+                coded!("notDivided", "no leader has divided the partitions"),
+            );
         }
     }
 
@@ -497,8 +566,12 @@ impl ClassicGroup {
                 turn.reply(waiter.token, sync_error(error));
             }
         }
-        turn.cancel_timer(&Timer::Join { group: self.id.clone() });
-        turn.cancel_timer(&Timer::Sync { group: self.id.clone() });
+        turn.cancel_timer(&Timer::Join {
+            group: self.id.clone(),
+        });
+        turn.cancel_timer(&Timer::Sync {
+            group: self.id.clone(),
+        });
         for member in self.members.keys().chain(&self.pending_join) {
             self.cancel_session(turn, member);
         }
@@ -516,19 +589,28 @@ impl ClassicGroup {
             return;
         }
         for member in &written.members {
-            let now = member.instance_id.as_deref().and_then(|instance| self.static_member_id(instance));
-            let Some(new_id) = now.filter(|now| *now != member.member_id).map(str::to_owned) else {
+            let now = member
+                .instance_id
+                .as_deref()
+                .and_then(|instance| self.static_member_id(instance));
+            let Some(new_id) = now
+                .filter(|now| *now != member.member_id)
+                .map(str::to_owned)
+            else {
                 continue;
             };
-            let waiter = self.rename_static(&new_id, &member.member_id).and_then(|new| new.awaiting_join);
+            let waiter = self
+                .rename_static(&new_id, &member.member_id)
+                .and_then(|new| new.awaiting_join);
             self.cancel_session(turn, &new_id);
             if let Some(waiter) = waiter {
                 turn.reply(waiter.token, join_error("", waiter.version, error));
             }
             if let Some(restored) = self.members.get_mut(&member.member_id) {
                 restored.session_timeout_ms = member.session_timeout_ms;
-                restored.rebalance_timeout_ms =
-                    member.rebalance_timeout_ms.unwrap_or(member.session_timeout_ms);
+                restored.rebalance_timeout_ms = member
+                    .rebalance_timeout_ms
+                    .unwrap_or(member.session_timeout_ms);
             }
             self.restart_session(turn, &member.member_id);
         }
@@ -566,7 +648,10 @@ mod unit {
             session_timeout_ms: 1,
             protocols: protocols
                 .iter()
-                .map(|name| Protocol { name: (*name).into(), metadata: Bytes::new() })
+                .map(|name| Protocol {
+                    name: (*name).into(),
+                    metadata: Bytes::new(),
+                })
                 .collect(),
             assignment: Bytes::new(),
             awaiting_join: None,

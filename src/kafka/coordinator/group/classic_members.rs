@@ -66,20 +66,32 @@ impl Shard {
         request: JoinGroupRequest,
     ) {
         let instance = request.group_instance_id.as_deref();
-        let replaced = self.hard.consumer_group(&request.group_id).and_then(|group| {
-            let old = instance.and_then(|instance| group.static_member(instance))?.to_owned();
-            let changes =
-                request.member_id.is_empty() && group.is_classic_without(std::slice::from_ref(&old));
-            let is_classic = group.members().get(&old).is_some_and(|member| member.classic.is_some());
-            (changes && !is_classic).then_some(old)
-        });
+        let replaced = self
+            .hard
+            .consumer_group(&request.group_id)
+            .and_then(|group| {
+                let old = instance
+                    .and_then(|instance| group.static_member(instance))?
+                    .to_owned();
+                let changes = request.member_id.is_empty()
+                    && group.is_classic_without(std::slice::from_ref(&old));
+                let is_classic = group
+                    .members()
+                    .get(&old)
+                    .is_some_and(|member| member.classic.is_some());
+                (changes && !is_classic).then_some(old)
+            });
         if let Some(old) = replaced {
             // The last member of the consumer protocol comes back as a classic one.
             self.expel(
                 turn,
                 &request.group_id,
                 &old,
-                coded!("backAsClassic", "{id} comes back with the classic protocol", id = old),
+                coded!(
+                    "backAsClassic",
+                    "{id} comes back with the classic protocol",
+                    id = old
+                ),
             );
             return self.join(turn, token, version, client, request);
         }
@@ -109,20 +121,40 @@ impl Shard {
             return refused(ErrorCode::InconsistentGroupProtocol, "");
         }
         let is_new = request.member_id.is_empty();
-        let id = if is_new { turn.shared.rng.uuid().to_string() } else { request.member_id.to_string() };
+        let id = if is_new {
+            turn.shared.rng.uuid().to_string()
+        } else {
+            request.member_id.to_string()
+        };
         let instance = request.group_instance_id.as_deref();
-        let known = instance.and_then(|instance| draft.group.static_member(instance)).map(str::to_owned);
+        let known = instance
+            .and_then(|instance| draft.group.static_member(instance))
+            .map(str::to_owned);
         if known.is_none() {
             draft.check_room(turn.shared, &id)?;
         }
         let supported = |group: &ConsumerGroup, name: &str| {
-            let others = group.members().values().filter_map(|member| member.classic.as_ref());
-            others.into_iter().all(|other| other.protocols.iter().any(|(supported, _)| supported == name))
+            let others = group
+                .members()
+                .values()
+                .filter_map(|member| member.classic.as_ref());
+            others.into_iter().all(|other| {
+                other
+                    .protocols
+                    .iter()
+                    .any(|(supported, _)| supported == name)
+            })
         };
-        let shared = request.protocols.iter().any(|protocol| supported(&draft.group, &protocol.name));
-        let first =
-            request.protocols.first().filter(|_| shared && request.protocol_type.as_str() == CONSUMER);
-        let Some((first, topics)) = first.and_then(|one| Some((one, decode_subscription(&one.metadata)?)))
+        let shared = request
+            .protocols
+            .iter()
+            .any(|protocol| supported(&draft.group, &protocol.name));
+        let first = request
+            .protocols
+            .first()
+            .filter(|_| shared && request.protocol_type.as_str() == CONSUMER);
+        let Some((first, topics)) =
+            first.and_then(|one| Some((one, decode_subscription(&one.metadata)?)))
         else {
             return refused(ErrorCode::InconsistentGroupProtocol, "");
         };
@@ -165,10 +197,24 @@ impl Shard {
             .with_protocol_type(Some(wire(CONSUMER)))
             .with_protocol_name(Some(protocol));
         let name = draft.name.clone();
-        self.write_draft(turn, draft, coded!("joinedAsClassic", "{id} joined with the classic protocol", id));
+        self.write_draft(
+            turn,
+            draft,
+            coded!(
+                "joinedAsClassic",
+                "{id} joined with the classic protocol",
+                id
+            ),
+        );
         turn.cancel_timer(&Timer::member(&name, &id, Wait::Rejoin));
-        turn.set_timer(Timer::member(&name, &id, Wait::Session), duration(request.session_timeout_ms));
-        turn.set_timer(Timer::member(&name, &id, Wait::Sync), duration(rebalance_timeout_ms));
+        turn.set_timer(
+            Timer::member(&name, &id, Wait::Session),
+            duration(request.session_timeout_ms),
+        );
+        turn.set_timer(
+            Timer::member(&name, &id, Wait::Sync),
+            duration(rebalance_timeout_ms),
+        );
         Ok(response)
     }
 
@@ -179,27 +225,45 @@ impl Shard {
         request: SyncGroupRequest,
     ) -> SyncGroupResponse {
         let (name, id) = (request.group_id.as_str(), request.member_id.as_str());
-        let found = group.classic_member(id, request.group_instance_id.as_deref(), request.generation_id);
+        let found = group.classic_member(
+            id,
+            request.group_instance_id.as_deref(),
+            request.generation_id,
+        );
         let (member, classic, current) = match found {
             Ok(found) => found,
             Err(error) => return sync_error(error),
         };
         let protocol = classic.protocols.first().map(|(name, _)| name.as_str());
-        if request.protocol_type.as_deref().is_some_and(|told| told != CONSUMER)
-            || request.protocol_name.as_deref().is_some_and(|told| Some(told) != protocol)
+        if request
+            .protocol_type
+            .as_deref()
+            .is_some_and(|told| told != CONSUMER)
+            || request
+                .protocol_name
+                .as_deref()
+                .is_some_and(|told| Some(told) != protocol)
         {
             return sync_error(ErrorCode::InconsistentGroupProtocol);
         }
         if group.target_epoch().epoch > current.epoch && current.state != MemberState::Revoking {
-            turn.start_timer(Timer::member(name, id, Wait::Rejoin), duration(member.rebalance_timeout_ms));
+            turn.start_timer(
+                Timer::member(name, id, Wait::Rejoin),
+                duration(member.rebalance_timeout_ms),
+            );
             return sync_error(ErrorCode::RebalanceInProgress);
         }
         turn.cancel_timer(&Timer::member(name, id, Wait::Sync));
-        turn.set_timer(Timer::member(name, id, Wait::Session), duration(classic.session_timeout_ms));
+        turn.set_timer(
+            Timer::member(name, id, Wait::Session),
+            duration(classic.session_timeout_ms),
+        );
         SyncGroupResponse::default()
             .with_protocol_type(request.protocol_type)
             .with_protocol_name(request.protocol_name)
-            .with_assignment(encode_assignment(&turn.shared.named(current.assigned.keys())))
+            .with_assignment(encode_assignment(
+                &turn.shared.named(current.assigned.keys()),
+            ))
     }
 
     pub(super) fn classic_heartbeat(
@@ -210,12 +274,23 @@ impl Shard {
     ) -> Result<(), ErrorCode> {
         let (name, id) = (request.group_id.as_str(), request.member_id.as_str());
         let instance = request.group_instance_id.as_deref();
-        let (member, classic, current) = group.classic_member(id, instance, request.generation_id)?;
-        turn.set_timer(Timer::member(name, id, Wait::Session), duration(classic.session_timeout_ms));
+        let (member, classic, current) =
+            group.classic_member(id, instance, request.generation_id)?;
+        turn.set_timer(
+            Timer::member(name, id, Wait::Session),
+            duration(classic.session_timeout_ms),
+        );
         let is_free = |place| current.assigned.contains_key(place) || !group.is_owned(*place);
         // Without members of the new protocol, only a JoinGroup computes the next target assignment.
-        let is_classic = group.members().values().all(|member| member.classic.is_some());
-        let epoch = if is_classic { group.epoch().epoch } else { group.target_epoch().epoch };
+        let is_classic = group
+            .members()
+            .values()
+            .all(|member| member.classic.is_some());
+        let epoch = if is_classic {
+            group.epoch().epoch
+        } else {
+            group.target_epoch().epoch
+        };
         let rejoins = match current.state {
             _ if current.epoch < epoch => true,
             MemberState::Revoking => true,
@@ -225,7 +300,10 @@ impl Shard {
         if !rejoins {
             return Ok(());
         }
-        turn.start_timer(Timer::member(name, id, Wait::Rejoin), duration(member.rebalance_timeout_ms));
+        turn.start_timer(
+            Timer::member(name, id, Wait::Rejoin),
+            duration(member.rebalance_timeout_ms),
+        );
         Err(ErrorCode::RebalanceInProgress)
     }
 

@@ -223,7 +223,10 @@ fn put<V: Clone>(map: &mut SortedMap<String, V>, key: &str, value: &Option<V>) -
 impl ConsumerGroup {
     /// A group without records.
     pub fn new(kind: GroupKind) -> Self {
-        Self { kind, ..Self::default() }
+        Self {
+            kind,
+            ..Self::default()
+        }
     }
 
     /// What its members do.
@@ -234,7 +237,9 @@ impl ConsumerGroup {
     /// Applies a change, and returns the change that undoes it.
     pub fn apply(&mut self, change: &GroupChange) -> GroupChange {
         match change {
-            GroupChange::Epoch(value) => GroupChange::Epoch(std::mem::replace(&mut self.epoch, *value)),
+            GroupChange::Epoch(value) => {
+                GroupChange::Epoch(std::mem::replace(&mut self.epoch, *value))
+            }
             GroupChange::TargetEpoch(value) => {
                 GroupChange::TargetEpoch(std::mem::replace(&mut self.target_epoch, *value))
             }
@@ -247,9 +252,10 @@ impl ConsumerGroup {
             GroupChange::Current(id, value) => {
                 GroupChange::Current(id.clone(), put(&mut self.current, id, value))
             }
-            GroupChange::FirstPartitions(value) => {
-                GroupChange::FirstPartitions(std::mem::replace(&mut self.first_partitions, value.clone()))
-            }
+            GroupChange::FirstPartitions(value) => GroupChange::FirstPartitions(std::mem::replace(
+                &mut self.first_partitions,
+                value.clone(),
+            )),
             GroupChange::Pattern(text, value) => {
                 GroupChange::Pattern(text.clone(), put(&mut self.patterns, text, value))
             }
@@ -264,12 +270,32 @@ impl ConsumerGroup {
     /// The changes that delete the group, in the order in which Kafka writes them.
     pub fn deletion(&self) -> Vec<GroupChange> {
         let mut changes = Vec::new();
-        changes.extend(self.current.keys().map(|id| GroupChange::Current(id.clone(), None)));
-        changes.extend(self.targets.keys().map(|id| GroupChange::Target(id.clone(), None)));
+        changes.extend(
+            self.current
+                .keys()
+                .map(|id| GroupChange::Current(id.clone(), None)),
+        );
+        changes.extend(
+            self.targets
+                .keys()
+                .map(|id| GroupChange::Target(id.clone(), None)),
+        );
         changes.extend(self.target_epoch.map(|_| GroupChange::TargetEpoch(None)));
-        changes.extend(self.subscribers.keys().map(|id| GroupChange::Subscriber(id.clone(), None)));
-        changes.extend(self.patterns.keys().map(|text| GroupChange::Pattern(text.clone(), None)));
-        changes.extend(self.first_partitions.as_ref().map(|_| GroupChange::FirstPartitions(None)));
+        changes.extend(
+            self.subscribers
+                .keys()
+                .map(|id| GroupChange::Subscriber(id.clone(), None)),
+        );
+        changes.extend(
+            self.patterns
+                .keys()
+                .map(|text| GroupChange::Pattern(text.clone(), None)),
+        );
+        changes.extend(
+            self.first_partitions
+                .as_ref()
+                .map(|_| GroupChange::FirstPartitions(None)),
+        );
         changes.extend(self.epoch.map(|_| GroupChange::Epoch(None)));
         changes
     }
@@ -291,7 +317,10 @@ impl ConsumerGroup {
 
     /// The id of a static member.
     pub fn static_member(&self, instance: &str) -> Option<&str> {
-        let found = self.subscribers.iter().find(|(_, member)| member.instance.as_deref() == Some(instance));
+        let found = self
+            .subscribers
+            .iter()
+            .find(|(_, member)| member.instance.as_deref() == Some(instance));
         found.map(|(id, _)| id.as_str())
     }
 
@@ -307,7 +336,9 @@ impl ConsumerGroup {
 
     /// The topics of a share group, as it first saw them.
     pub fn first_partitions(&self) -> &FirstPartitions {
-        self.first_partitions.as_ref().unwrap_or(const { &Vec::new() })
+        self.first_partitions
+            .as_ref()
+            .unwrap_or(const { &Vec::new() })
     }
 
     /// The regular expressions that have been resolved.
@@ -345,7 +376,11 @@ impl ConsumerGroup {
     /// The topics that a member subscribes to, by name and by its regular expression.
     pub fn topics_of(&self, member: &Subscriber) -> SortedSet<TopicName> {
         let mut topics = member.topics.clone();
-        if let Some(pattern) = member.pattern.as_ref().and_then(|pattern| self.patterns.get(pattern)) {
+        if let Some(pattern) = member
+            .pattern
+            .as_ref()
+            .and_then(|pattern| self.patterns.get(pattern))
+        {
             topics.extend(pattern.topics.iter().cloned());
         }
         topics
@@ -353,10 +388,21 @@ impl ConsumerGroup {
 
     /// The topics that any member subscribes to.
     pub fn topics(&self) -> SortedSet<TopicName> {
-        let patterns: SortedSet<&str> =
-            self.subscribers.values().filter_map(|member| member.pattern.as_deref()).collect();
-        let matched = patterns.into_iter().filter_map(|pattern| Some(&self.patterns.get(pattern)?.topics));
-        self.subscribers.values().map(|member| &member.topics).chain(matched).flatten().cloned().collect()
+        let patterns: SortedSet<&str> = self
+            .subscribers
+            .values()
+            .filter_map(|member| member.pattern.as_deref())
+            .collect();
+        let matched = patterns
+            .into_iter()
+            .filter_map(|pattern| Some(&self.patterns.get(pattern)?.topics));
+        self.subscribers
+            .values()
+            .map(|member| &member.topics)
+            .chain(matched)
+            .flatten()
+            .cloned()
+            .collect()
     }
 
     /// The assignor that most members ask for. `None` if none asks for one.
@@ -365,32 +411,53 @@ impl ConsumerGroup {
             return Some(SIMPLE);
         }
         let mut votes: SortedMap<&str, usize> = SortedMap::new();
-        for name in self.subscribers.values().filter_map(|member| member.assignor.as_deref()) {
+        for name in self
+            .subscribers
+            .values()
+            .filter_map(|member| member.assignor.as_deref())
+        {
             *votes.entry(name).or_default() += 1;
         }
         let most = votes.values().copied().max()?;
-        votes.into_iter().find(|(_, count)| *count == most).map(|(name, _)| name)
+        votes
+            .into_iter()
+            .find(|(_, count)| *count == most)
+            .map(|(name, _)| name)
     }
 
     /// True if all members but `except` use the classic protocol.
     pub fn is_classic_without(&self, except: &[String]) -> bool {
-        let mut rest = self.subscribers.iter().filter(|(id, _)| !except.contains(id)).peekable();
+        let mut rest = self
+            .subscribers
+            .iter()
+            .filter(|(id, _)| !except.contains(id))
+            .peekable();
         rest.peek().is_some() && rest.all(|(_, member)| member.classic.is_some())
     }
 }
 
 /// Hashes the topics that exist: their names, ids and numbers of partitions (FNV-1a). 0 without topics.
 pub fn hash_of(topics: &SortedSet<TopicName>, known: &SortedMap<TopicName, KnownTopic>) -> i64 {
-    let found: Vec<_> = topics.iter().filter_map(|name| Some((name, known.get(name)?))).collect();
+    let found: Vec<_> = topics
+        .iter()
+        .filter_map(|name| Some((name, known.get(name)?)))
+        .collect();
     if found.is_empty() {
         return 0;
     }
     let bytes = found.into_iter().flat_map(|(name, topic)| {
         let count = (topic.partitions as u64).to_be_bytes();
-        [name.as_str().as_bytes(), &[0], topic.id.0.as_bytes(), &count].concat()
+        [
+            name.as_str().as_bytes(),
+            &[0],
+            topic.id.0.as_bytes(),
+            &count,
+        ]
+        .concat()
     });
-    bytes.fold(0xcbf2_9ce4_8422_2325u64, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
-        as i64
+    bytes.fold(0xcbf2_9ce4_8422_2325u64, |hash, byte| {
+        (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
+    }) as i64
 }
 
 /// The next assignment of a member of a share group.
@@ -399,8 +466,18 @@ pub fn next_share(group: &ConsumerGroup, member: &str, topics: &SortedSet<TopicI
     let mut target = group.target(member);
     target.retain(|place| topics.contains(&place.topic_id));
     let assigned = target.iter().map(|place| (*place, epoch)).collect();
-    let previous_epoch = if epoch == current.epoch { current.previous_epoch } else { current.epoch };
-    Current { epoch, previous_epoch, state: MemberState::Stable, assigned, revoking: Owned::new() }
+    let previous_epoch = if epoch == current.epoch {
+        current.previous_epoch
+    } else {
+        current.epoch
+    };
+    Current {
+        epoch,
+        previous_epoch,
+        state: MemberState::Stable,
+        assigned,
+        revoking: Owned::new(),
+    }
 }
 
 /// The next assignment of a member on its way to its target (KIP-848, "Current Assignment").
@@ -427,18 +504,35 @@ pub fn next_assignment(
     if !waits {
         return toward_target(group, member, current, topics, still_has);
     }
-    if !resubscribed || current.assigned.keys().all(|place| topics.contains(&place.topic_id)) {
+    if !resubscribed
+        || current
+            .assigned
+            .keys()
+            .all(|place| topics.contains(&place.topic_id))
+    {
         return current;
     }
     // The member has left topics. It gives up their partitions, even before a new target is computed.
     let (mut assigned, mut revoking) = (Owned::new(), current.revoking.clone());
     for (place, epoch) in &current.assigned {
-        let list = if topics.contains(&place.topic_id) { &mut assigned } else { &mut revoking };
+        let list = if topics.contains(&place.topic_id) {
+            &mut assigned
+        } else {
+            &mut revoking
+        };
         list.insert(*place, *epoch);
     }
     match still_has(&revoking) {
-        true => Current { state: MemberState::Revoking, assigned, revoking, ..current },
-        false => Current { assigned, ..current },
+        true => Current {
+            state: MemberState::Revoking,
+            assigned,
+            revoking,
+            ..current
+        },
+        false => Current {
+            assigned,
+            ..current
+        },
     }
 }
 
@@ -454,14 +548,26 @@ fn toward_target(
     target.retain(|place| topics.contains(&place.topic_id));
     let (mut assigned, mut revoked) = (Owned::new(), Owned::new());
     for (place, since) in &current.assigned {
-        let list = if target.contains(place) { &mut assigned } else { &mut revoked };
+        let list = if target.contains(place) {
+            &mut assigned
+        } else {
+            &mut revoked
+        };
         list.insert(*place, *since);
     }
     if still_has(&revoked) {
-        return Current { state: MemberState::Revoking, assigned, revoking: revoked, ..current };
+        return Current {
+            state: MemberState::Revoking,
+            assigned,
+            revoking: revoked,
+            ..current
+        };
     }
     let mut state = MemberState::Stable;
-    for place in target.iter().filter(|place| !current.assigned.contains_key(place)) {
+    for place in target
+        .iter()
+        .filter(|place| !current.assigned.contains_key(place))
+    {
         // What this member has just given up is free.
         let is_owned = group.is_owned(*place) && !mutated(Mutation::AssignBeforeRevoked);
         if is_owned && !current.revoking.contains_key(place) {
@@ -470,15 +576,28 @@ fn toward_target(
             assigned.insert(*place, epoch);
         }
     }
-    let previous_epoch = if epoch == current.epoch { current.previous_epoch } else { current.epoch };
-    Current { epoch, previous_epoch, state, assigned, revoking: Owned::new() }
+    let previous_epoch = if epoch == current.epoch {
+        current.previous_epoch
+    } else {
+        current.epoch
+    };
+    Current {
+        epoch,
+        previous_epoch,
+        state,
+        assigned,
+        revoking: Owned::new(),
+    }
 }
 
 /// Partitions by topic.
 pub fn by_topic<'a>(places: impl IntoIterator<Item = &'a LogId>) -> SortedMap<TopicId, Vec<i32>> {
     let mut topics: SortedMap<TopicId, Vec<i32>> = SortedMap::new();
     for place in places {
-        topics.entry(place.topic_id).or_default().push(place.partition.0);
+        topics
+            .entry(place.topic_id)
+            .or_default()
+            .push(place.partition.0);
     }
     topics
 }
@@ -487,7 +606,10 @@ pub fn by_topic<'a>(places: impl IntoIterator<Item = &'a LogId>) -> SortedMap<To
 pub fn places<T>(topics: Vec<T>, parts: impl Fn(T) -> (uuid::Uuid, Vec<i32>)) -> SortedSet<LogId> {
     let mut places = SortedSet::new();
     for (topic, partitions) in topics.into_iter().map(parts) {
-        let place = |index: i32| LogId { topic_id: TopicId(topic), partition: index.into() };
+        let place = |index: i32| LogId {
+            topic_id: TopicId(topic),
+            partition: index.into(),
+        };
         places.extend(partitions.into_iter().map(place));
     }
     places

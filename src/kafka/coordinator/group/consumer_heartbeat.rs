@@ -32,7 +32,10 @@ const JOINS: i32 = 0;
 const LEAVES: i32 = -1;
 
 /// Checks that do not need the group, as in Kafka.
-pub(super) fn malformed(version: i16, request: &ConsumerGroupHeartbeatRequest) -> Result<(), Refused> {
+pub(super) fn malformed(
+    version: i16,
+    request: &ConsumerGroupHeartbeatRequest,
+) -> Result<(), Refused> {
     let invalid = |message: &str| refused(ErrorCode::InvalidRequest, message);
     let empty = |text: &Option<StrBytes>| text.as_ref().is_some_and(|text| text.trim().is_empty());
     let epoch = request.member_epoch;
@@ -52,10 +55,18 @@ pub(super) fn malformed(version: i16, request: &ConsumerGroupHeartbeatRequest) -
         JOINS if request.rebalance_timeout_ms == -1 => {
             return invalid("RebalanceTimeoutMs must be provided in first request.");
         }
-        JOINS if request.topic_partitions.as_ref().is_none_or(|owned| !owned.is_empty()) => {
+        JOINS
+            if request
+                .topic_partitions
+                .as_ref()
+                .is_none_or(|owned| !owned.is_empty()) =>
+        {
             return invalid("TopicPartitions must be empty when (re-)joining.");
         }
-        JOINS if request.subscribed_topic_names.is_none() && request.subscribed_topic_regex.is_none() => {
+        JOINS
+            if request.subscribed_topic_names.is_none()
+                && request.subscribed_topic_regex.is_none() =>
+        {
             return invalid(
                 "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.",
             );
@@ -64,9 +75,15 @@ pub(super) fn malformed(version: i16, request: &ConsumerGroupHeartbeatRequest) -
         ..AWAY => return invalid("MemberEpoch is invalid."),
         _ => {}
     }
-    if let Some(name) = request.server_assignor.as_deref().filter(|name| !ASSIGNORS.contains(name)) {
-        let message =
-            format!("ServerAssignor {name} is not supported. Supported assignors: {}.", ASSIGNORS.join(", "));
+    if let Some(name) = request
+        .server_assignor
+        .as_deref()
+        .filter(|name| !ASSIGNORS.contains(name))
+    {
+        let message = format!(
+            "ServerAssignor {name} is not supported. Supported assignors: {}.",
+            ASSIGNORS.join(", ")
+        );
         return refused(ErrorCode::UnsupportedAssignor, message);
     }
     // The keys of the group's records have short strings.
@@ -127,14 +144,18 @@ impl Shard {
         let joins = request.member_epoch == JOINS;
         let mut draft = self.draft(turn, &request.group_id, joins)?;
         let before = draft.group.clone();
-        let owned =
-            request.topic_partitions.map(|topics| places(topics, |topic| (topic.topic_id, topic.partitions)));
+        let owned = request
+            .topic_partitions
+            .map(|topics| places(topics, |topic| (topic.topic_id, topic.partitions)));
         let id = match request.member_id.as_str() {
             "" => turn.shared.rng.uuid().to_string(),
             id => id.to_owned(),
         };
         let instance = request.instance_id.as_deref();
-        if instance.and_then(|instance| draft.group.static_member(instance)).is_none() {
+        if instance
+            .and_then(|instance| draft.group.static_member(instance))
+            .is_none()
+        {
             draft.check_room(turn.shared, &id)?;
         }
         draft.identify(&id, instance, joins, request.member_epoch, owned.as_ref())?;
@@ -154,7 +175,10 @@ impl Shard {
             told.rebalance_timeout_ms = request.rebalance_timeout_ms;
         }
         if let Some(topics) = request.subscribed_topic_names {
-            told.topics = topics.iter().map(|topic| TopicName::from(topic.as_str())).collect();
+            told.topics = topics
+                .iter()
+                .map(|topic| TopicName::from(topic.as_str()))
+                .collect();
         }
         told.client_id = client.client_id.clone();
         told.client_host = client.host.clone();
@@ -177,10 +201,16 @@ impl Shard {
             .with_member_epoch(current.epoch)
             .with_heartbeat_interval_ms(interval.as_millis() as i32)
             .with_assignment(tells.then(|| assignment(&current.assigned)));
-        let reason =
-            if joins { coded!("joined", "{id} joined", id) } else { coded!("reported", "{id} reported", id) };
+        let reason = if joins {
+            coded!("joined", "{id} joined", id)
+        } else {
+            coded!("reported", "{id} reported", id)
+        };
         self.write_draft(turn, draft, reason);
-        turn.set_timer(Timer::member(&request.group_id, &id, Wait::Session), session);
+        turn.set_timer(
+            Timer::member(&request.group_id, &id, Wait::Session),
+            session,
+        );
         Ok(response)
     }
 
@@ -205,27 +235,48 @@ impl Shard {
             current.revoking = Owned::new();
             current.assigned.values_mut().for_each(|since| *since = 0);
             draft.change(GroupChange::Current(id.to_owned(), Some(current)));
-            self.write_draft(turn, draft, coded!("staticAway", "the static member {id} is away", id));
+            self.write_draft(
+                turn,
+                draft,
+                coded!("staticAway", "the static member {id} is away", id),
+            );
         } else {
-            self.remove_members(turn, draft, vec![id.to_owned()], coded!("left", "{id} left", id));
+            self.remove_members(
+                turn,
+                draft,
+                vec![id.to_owned()],
+                coded!("left", "{id} left", id),
+            );
         }
         Ok(response)
     }
 
     /// The group for changes. A member that joins creates it.
-    pub(super) fn draft(&self, turn: &ShardTurn<'_>, name: &str, joins: bool) -> Result<Draft, Refused> {
+    pub(super) fn draft(
+        &self,
+        turn: &ShardTurn<'_>,
+        name: &str,
+        joins: bool,
+    ) -> Result<Draft, Refused> {
         if self.hard.share_group(name).is_some() {
-            return refused(ErrorCode::GroupIdNotFound, format!("Group {name} is not a consumer group."));
+            return refused(
+                ErrorCode::GroupIdNotFound,
+                format!("Group {name} is not a consumer group."),
+            );
         }
         match (self.hard.consumer_group(name), self.groups.get(name)) {
             (Some(group), _) => Ok(Draft::new(name, group.clone())),
             (None, Some(classic)) if joins => super::migration::upgraded(turn, classic),
             (None, None) if joins => Ok(Draft::new(name, Rc::default())),
             (None, _) if self.deleted.contains(name) => former_member(name),
-            (None, Some(_)) => {
-                refused(ErrorCode::GroupIdNotFound, format!("Group {name} is not a consumer group."))
-            }
-            (None, None) => refused(ErrorCode::GroupIdNotFound, format!("Consumer group {name} not found.")),
+            (None, Some(_)) => refused(
+                ErrorCode::GroupIdNotFound,
+                format!("Group {name} is not a consumer group."),
+            ),
+            (None, None) => refused(
+                ErrorCode::GroupIdNotFound,
+                format!("Consumer group {name} not found."),
+            ),
         }
     }
 
@@ -237,7 +288,8 @@ impl Shard {
             self.start_sessions(turn, &draft.name, &draft.group);
         }
         let before = self.hard.modern_group(&draft.name);
-        let seen = |group: &ConsumerGroup| (group.state(), group.epoch().epoch, group.members().len());
+        let seen =
+            |group: &ConsumerGroup| (group.state(), group.epoch().epoch, group.members().len());
         if before.map(|group| seen(group)) != Some(seen(&draft.group)) {
             draft.group.announce(turn, &draft.name, reason);
         }
@@ -247,8 +299,15 @@ impl Shard {
     }
 
     /// This broker has become the coordinator, or the group has not changed its type after all.
-    pub(super) fn restore_consumer_group(&self, turn: &mut ShardTurn<'_>, name: &str, reason: Coded) {
-        let Some(group) = self.hard.modern_group(name) else { return };
+    pub(super) fn restore_consumer_group(
+        &self,
+        turn: &mut ShardTurn<'_>,
+        name: &str,
+        reason: Coded,
+    ) {
+        let Some(group) = self.hard.modern_group(name) else {
+            return;
+        };
         self.start_sessions(turn, name, group);
         for (id, member) in group.members() {
             if group.current(id).state == MemberState::Revoking && member.classic.is_none() {
@@ -261,7 +320,10 @@ impl Shard {
 
     /// Starts the session of each member.
     fn start_sessions(&self, turn: &mut ShardTurn<'_>, name: &str, group: &ConsumerGroup) {
-        group.members().keys().for_each(|id| self.start_session(turn, name, group, id));
+        group
+            .members()
+            .keys()
+            .for_each(|id| self.start_session(turn, name, group, id));
     }
 
     pub(super) fn start_session(
@@ -271,7 +333,9 @@ impl Shard {
         group: &ConsumerGroup,
         id: &str,
     ) {
-        let Some(member) = group.members().get(id) else { return };
+        let Some(member) = group.members().get(id) else {
+            return;
+        };
         let session = match &member.classic {
             Some(classic) => Duration::from_millis(classic.session_timeout_ms.max(0) as u64),
             None => {
@@ -306,8 +370,17 @@ impl Shard {
     }
 
     /// A member's time is over: it is removed.
-    pub(super) fn expel(&mut self, turn: &mut ShardTurn<'_>, name: &str, member: &str, reason: Coded) {
-        let Some(group) = self.hard.modern_group(name).filter(|group| group.members().contains_key(member))
+    pub(super) fn expel(
+        &mut self,
+        turn: &mut ShardTurn<'_>,
+        name: &str,
+        member: &str,
+        reason: Coded,
+    ) {
+        let Some(group) = self
+            .hard
+            .modern_group(name)
+            .filter(|group| group.members().contains_key(member))
         else {
             return;
         };
@@ -335,20 +408,25 @@ impl ConsumerGroup {
             host: member.client_host.clone(),
             is_static: member.instance.is_some(),
         });
-        turn.fx.event_because(reason, |reason| ClusterEvent::GroupState {
-            group: name.to_owned(),
-            kind: self.kind().name(),
-            state,
-            generation: Generation(self.epoch().epoch),
-            members: members.collect(),
-            reason,
-        });
+        turn.fx
+            .event_because(reason, |reason| ClusterEvent::GroupState {
+                group: name.to_owned(),
+                kind: self.kind().name(),
+                state,
+                generation: Generation(self.epoch().epoch),
+                members: members.collect(),
+                reason,
+            });
     }
 }
 
 fn assignment(assigned: &Owned) -> Assignment {
-    let topics = by_topic(assigned.keys()).into_iter().map(|(topic, partitions)| {
-        TopicPartitions::default().with_topic_id(topic.0).with_partitions(partitions)
-    });
+    let topics = by_topic(assigned.keys())
+        .into_iter()
+        .map(|(topic, partitions)| {
+            TopicPartitions::default()
+                .with_topic_id(topic.0)
+                .with_partitions(partitions)
+        });
     Assignment::default().with_topic_partitions(topics.collect())
 }

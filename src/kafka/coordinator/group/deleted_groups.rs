@@ -23,7 +23,10 @@ impl DeletedGroups {
         let is_deletion = matches!(
             record,
             GroupRecord::Group { value: None, .. }
-                | GroupRecord::Consumer { change: GroupChange::Epoch(None), .. }
+                | GroupRecord::Consumer {
+                    change: GroupChange::Epoch(None),
+                    ..
+                }
         );
         if !is_deletion {
             return;

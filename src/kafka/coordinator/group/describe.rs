@@ -9,12 +9,15 @@ use tabmq_base::coded;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::{LogId, PartitionIndex};
 use tabmq_effects::{ReplyToken, Turn};
-use tabmq_protocol::messages::consumer_group_describe_response::{self, Assignment, Member, TopicPartitions};
+use tabmq_protocol::messages::consumer_group_describe_response::{
+    self, Assignment, Member, TopicPartitions,
+};
 use tabmq_protocol::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
 use tabmq_protocol::messages::list_groups_response::ListedGroup;
 use tabmq_protocol::messages::{
-    ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse, DeleteGroupsRequest, DeleteGroupsResponse,
-    DescribeGroupsRequest, DescribeGroupsResponse, GroupId, ListGroupsRequest, ListGroupsResponse,
+    ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse, DeleteGroupsRequest,
+    DeleteGroupsResponse, DescribeGroupsRequest, DescribeGroupsResponse, GroupId,
+    ListGroupsRequest, ListGroupsResponse,
 };
 use tabmq_protocol::{ErrorCode, StrBytes};
 
@@ -42,7 +45,9 @@ impl GroupCoordinator {
         let groups = request.groups.iter().map(|name| {
             let partition = self.partition_of(name);
             let described = partition.and_then(|partition| {
-                let described = self.read(partition, |shard, _| describe(version, name, shard.written(name)));
+                let described = self.read(partition, |shard, _| {
+                    describe(version, name, shard.written(name))
+                });
                 described.ok_or(ErrorCode::NotCoordinator)
             });
             let operations = match request.include_authorized_operations && version >= 3 {
@@ -58,14 +63,28 @@ impl GroupCoordinator {
         turn.fx.reply(token, response);
     }
 
-    pub(super) fn list_groups(&mut self, turn: &mut Turn<'_>, token: ReplyToken, request: ListGroupsRequest) {
+    pub(super) fn list_groups(
+        &mut self,
+        turn: &mut Turn<'_>,
+        token: ReplyToken,
+        request: ListGroupsRequest,
+    ) {
         let partitions = self.led();
-        if partitions.iter().any(|partition| !self.is_active(*partition)) {
+        if partitions
+            .iter()
+            .any(|partition| !self.is_active(*partition))
+        {
             let error = ErrorCode::CoordinatorLoadInProgress.code();
-            return turn.fx.reply(token, ListGroupsResponse::default().with_error_code(error));
+            return turn
+                .fx
+                .reply(token, ListGroupsResponse::default().with_error_code(error));
         }
-        let [states, types] = [request.states_filter, request.types_filter]
-            .map(|filter| filter.iter().map(|one| one.to_ascii_lowercase()).collect::<SortedSet<String>>());
+        let [states, types] = [request.states_filter, request.types_filter].map(|filter| {
+            filter
+                .iter()
+                .map(|one| one.to_ascii_lowercase())
+                .collect::<SortedSet<String>>()
+        });
         let wanted = |filter: &SortedSet<String>, value: &str| {
             filter.is_empty() || filter.contains(&value.to_ascii_lowercase())
         };
@@ -78,9 +97,11 @@ impl GroupCoordinator {
                         (Written::Consumer(group), _) => {
                             (group.kind().name(), group.state(), group.kind().name())
                         }
-                        (_, Some(group)) => {
-                            ("classic", group.state().name(), group.protocol_type().unwrap_or_default())
-                        }
+                        (_, Some(group)) => (
+                            "classic",
+                            group.state().name(),
+                            group.protocol_type().unwrap_or_default(),
+                        ),
                         (_, None) => continue,
                     };
                     if wanted(&states, state) && wanted(&types, kind) {
@@ -94,7 +115,8 @@ impl GroupCoordinator {
                 }
             });
         }
-        turn.fx.reply(token, ListGroupsResponse::default().with_groups(groups));
+        turn.fx
+            .reply(token, ListGroupsResponse::default().with_groups(groups));
     }
 
     pub(super) fn delete_groups(
@@ -108,12 +130,19 @@ impl GroupCoordinator {
         for (slot, name) in request.groups_names.iter().enumerate() {
             let placed = self.partition_of(name).and_then(|partition| {
                 let shard = self.shard(partition).ok_or(ErrorCode::NotCoordinator)?;
-                let is_empty = match (shard.groups.get(name.as_str()), shard.hard.modern_group(name)) {
+                let is_empty = match (
+                    shard.groups.get(name.as_str()),
+                    shard.hard.modern_group(name),
+                ) {
                     (Some(group), _) => group.state() == State::Empty,
                     (None, Some(group)) => group.members().is_empty(),
                     (None, None) => return Err(ErrorCode::GroupIdNotFound),
                 };
-                if is_empty { Ok(partition) } else { Err(ErrorCode::NonEmptyGroup) }
+                if is_empty {
+                    Ok(partition)
+                } else {
+                    Err(ErrorCode::NonEmptyGroup)
+                }
             });
             results.push(deleted(name, placed.err()));
             if let Ok(partition) = placed {
@@ -121,13 +150,25 @@ impl GroupCoordinator {
             }
         }
         if by_partition.is_empty() {
-            return turn.fx.reply(token, DeleteGroupsResponse::default().with_results(results));
+            return turn
+                .fx
+                .reply(token, DeleteGroupsResponse::default().with_results(results));
         }
-        self.shared.gathers.insert(token, Gather::Delete { results, waiting: by_partition.len() });
+        self.shared.gathers.insert(
+            token,
+            Gather::Delete {
+                results,
+                waiting: by_partition.len(),
+            },
+        );
         for (partition, slots) in by_partition {
-            let names: Vec<&GroupId> =
-                slots.iter().filter_map(|slot| request.groups_names.get(*slot)).collect();
-            self.on_shard(turn, partition, |shard, turn| shard.delete(turn, token, &names, slots.clone()));
+            let names: Vec<&GroupId> = slots
+                .iter()
+                .filter_map(|slot| request.groups_names.get(*slot))
+                .collect();
+            self.on_shard(turn, partition, |shard, turn| {
+                shard.delete(turn, token, &names, slots.clone())
+            });
         }
     }
 }
@@ -139,30 +180,47 @@ impl GroupCoordinator {
         token: ReplyToken,
         request: ConsumerGroupDescribeRequest,
     ) {
-        let operations = if request.include_authorized_operations { ALL_OPERATIONS } else { i32::MIN };
+        let operations = if request.include_authorized_operations {
+            ALL_OPERATIONS
+        } else {
+            i32::MIN
+        };
         let groups = request.group_ids.iter().map(|name| {
-            let empty =
-                || consumer_group_describe_response::DescribedGroup::default().with_group_id(name.clone());
+            let empty = || {
+                consumer_group_describe_response::DescribedGroup::default()
+                    .with_group_id(name.clone())
+            };
             let error = |error: ErrorCode, message: String| {
-                empty().with_error_code(error.code()).with_error_message(Some(wire(&message)))
+                empty()
+                    .with_error_code(error.code())
+                    .with_error_message(Some(wire(&message)))
             };
             let partition = match self.partition_of(name) {
-                _ if name.is_empty() => return empty().with_error_code(ErrorCode::InvalidGroupId.code()),
+                _ if name.is_empty() => {
+                    return empty().with_error_code(ErrorCode::InvalidGroupId.code());
+                }
                 Ok(partition) => partition,
                 Err(code) => return empty().with_error_code(code.code()),
             };
             let committed = self.read(partition, |shard, _| {
-                (shard.hard.consumer_group(name).cloned(), shard.hard.group(name).is_some())
+                (
+                    shard.hard.consumer_group(name).cloned(),
+                    shard.hard.group(name).is_some(),
+                )
             });
             match committed {
-                Some((Some(group), _)) => {
-                    self.shared.described(empty(), &group).with_authorized_operations(operations)
-                }
+                Some((Some(group), _)) => self
+                    .shared
+                    .described(empty(), &group)
+                    .with_authorized_operations(operations),
                 Some((None, true)) => error(
                     ErrorCode::GroupIdNotFound,
                     format!("Group {} is not a consumer group.", name.as_str()),
                 ),
-                _ => error(ErrorCode::GroupIdNotFound, format!("Group {} not found.", name.as_str())),
+                _ => error(
+                    ErrorCode::GroupIdNotFound,
+                    format!("Group {} not found.", name.as_str()),
+                ),
             }
         });
         let response = ConsumerGroupDescribeResponse::default().with_groups(groups.collect());
@@ -178,10 +236,14 @@ impl Shared {
     ) -> consumer_group_describe_response::DescribedGroup {
         // Without the topics that have been deleted.
         let assignment = |places: Vec<LogId>| {
-            let topics = by_topic(&places).into_iter().filter_map(|(id, partitions)| {
-                let topic = TopicPartitions::default().with_topic_id(id.0).with_topic_name(self.name_of(id)?);
-                Some(topic.with_partitions(partitions))
-            });
+            let topics = by_topic(&places)
+                .into_iter()
+                .filter_map(|(id, partitions)| {
+                    let topic = TopicPartitions::default()
+                        .with_topic_id(id.0)
+                        .with_topic_name(self.name_of(id)?);
+                    Some(topic.with_partitions(partitions))
+                });
             Assignment::default().with_topic_partitions(topics.collect())
         };
         let members = group.members().iter().map(|(id, member)| {
@@ -194,7 +256,11 @@ impl Shared {
                 .with_client_id(wire(&member.client_id))
                 .with_client_host(wire(&member.client_host))
                 .with_subscribed_topic_names(
-                    member.topics.iter().map(|topic| wire(topic.as_str()).into()).collect(),
+                    member
+                        .topics
+                        .iter()
+                        .map(|topic| wire(topic.as_str()).into())
+                        .collect(),
                 )
                 .with_subscribed_topic_regex(member.pattern.as_deref().map(wire))
                 .with_assignment(assignment(current.assigned.keys().copied().collect()))
@@ -217,19 +283,35 @@ impl Shard {
     }
 
     /// Deletes empty groups: writes tombstones for their offsets, then for the groups.
-    fn delete(&mut self, turn: &mut ShardTurn<'_>, token: ReplyToken, names: &[&GroupId], slots: Vec<usize>) {
+    fn delete(
+        &mut self,
+        turn: &mut ShardTurn<'_>,
+        token: ReplyToken,
+        names: &[&GroupId],
+        slots: Vec<usize>,
+    ) {
         let mut records = Vec::new();
         for name in names {
-            let (classic, consumer) = (self.groups.remove(name.as_str()), self.hard.modern_group(name));
+            let (classic, consumer) = (
+                self.groups.remove(name.as_str()),
+                self.hard.modern_group(name),
+            );
             for (topic, partitions) in self.hard.offsets_of(name).into_iter().flatten() {
-                records.extend(partitions.keys().map(|partition| tombstone(name, topic, *partition)));
+                records.extend(
+                    partitions
+                        .keys()
+                        .map(|partition| tombstone(name, topic, *partition)),
+                );
             }
             for (topic, partition) in self.hard.pending_of(name) {
                 records.push(tombstone(name, topic, partition));
             }
             if let Some(mut group) = classic {
                 group.dissolve(turn, ErrorCode::GroupIdNotFound);
-                records.push(GroupRecord::Group { group: name.to_string(), value: None });
+                records.push(GroupRecord::Group {
+                    group: name.to_string(),
+                    value: None,
+                });
                 group.announce(turn, "Dead", coded!("deleted", "deleted"));
             } else if let Some(group) = consumer {
                 records.extend(deletion(name, group));
@@ -238,7 +320,12 @@ impl Shard {
         }
         turn.write(records);
         turn.then(move |_, turn, written| {
-            turn.shared.gathered_delete(turn.fx, token, &slots, written.map_err(append_error).err());
+            turn.shared.gathered_delete(
+                turn.fx,
+                token,
+                &slots,
+                written.map_err(append_error).err(),
+            );
         });
     }
 }
@@ -255,7 +342,10 @@ fn describe(version: i16, name: &GroupId, group: Option<&ClassicGroup>) -> Descr
             _ => described,
         };
     };
-    let protocol = group.protocol.as_deref().filter(|_| group.state() == State::Stable);
+    let protocol = group
+        .protocol
+        .as_deref()
+        .filter(|_| group.state() == State::Stable);
     let members = group.members().map(|member| {
         DescribedGroupMember::default()
             .with_member_id(wire(&member.id))

@@ -31,9 +31,14 @@ pub(super) fn refused<T>(error: ErrorCode, message: impl Into<String>) -> Result
 
 fn invalid_pattern(pattern: &str, reason: &str) -> Refused {
     let shown = &pattern[..pattern.floor_char_boundary(SHOWN_BYTES_MAX)];
-    let more = if shown.len() < pattern.len() { "…" } else { "" };
-    let message =
-        format!("SubscribedTopicRegex `{shown}{more}` is not a valid regular expression: {reason}.");
+    let more = if shown.len() < pattern.len() {
+        "…"
+    } else {
+        ""
+    };
+    let message = format!(
+        "SubscribedTopicRegex `{shown}{more}` is not a valid regular expression: {reason}."
+    );
     (ErrorCode::InvalidRegularExpression, message)
 }
 
@@ -46,7 +51,11 @@ pub(super) struct Draft {
 
 impl Draft {
     pub(super) fn new(name: &str, group: Rc<ConsumerGroup>) -> Self {
-        Self { name: name.to_owned(), group, records: Vec::new() }
+        Self {
+            name: name.to_owned(),
+            group,
+            records: Vec::new(),
+        }
     }
 
     pub(super) fn change(&mut self, change: GroupChange) {
@@ -61,8 +70,9 @@ impl Draft {
     /// Sets what a member has told about itself. True if its topics changed.
     pub(super) fn subscribe(&mut self, member: &str, told: Subscriber) -> bool {
         let before = self.group.members().get(member);
-        let changed =
-            before.is_none_or(|before| (&before.topics, &before.pattern) != (&told.topics, &told.pattern));
+        let changed = before.is_none_or(|before| {
+            (&before.topics, &before.pattern) != (&told.topics, &told.pattern)
+        });
         if before != Some(&told) {
             self.change(GroupChange::Subscriber(member.to_owned(), Some(told)));
         }
@@ -76,7 +86,11 @@ impl Draft {
         self.delete(old);
         self.change(GroupChange::Subscriber(new.to_owned(), subscriber));
         self.change(GroupChange::Target(new.to_owned(), Some(target)));
-        let current = Current { epoch: 0, previous_epoch: 0, ..current };
+        let current = Current {
+            epoch: 0,
+            previous_epoch: 0,
+            ..current
+        };
         self.change(GroupChange::Current(new.to_owned(), Some(current)));
     }
 
@@ -97,33 +111,64 @@ impl Draft {
         self.next_epoch(shared);
         if self.group.members().is_empty() {
             // There is nothing to assign. The next member gets its assignment without delay.
-            let epoch = TargetEpoch { epoch: self.group.epoch().epoch, computed_at: 0 };
+            let epoch = TargetEpoch {
+                epoch: self.group.epoch().epoch,
+                computed_at: 0,
+            };
             self.change(GroupChange::TargetEpoch(Some(epoch)));
         }
     }
 
     fn used_patterns(&self) -> SortedSet<String> {
-        let patterns = self.group.members().values().filter_map(|member| member.pattern.clone());
+        let patterns = self
+            .group
+            .members()
+            .values()
+            .filter_map(|member| member.pattern.clone());
         patterns.filter(|pattern| !pattern.is_empty()).collect()
     }
 
     /// Forgets the regular expressions that no member uses any more.
     fn forget_patterns(&mut self) {
         let used = self.used_patterns();
-        let unused: Vec<String> =
-            self.group.patterns().keys().filter(|pattern| !used.contains(*pattern)).cloned().collect();
-        unused.into_iter().for_each(|pattern| self.change(GroupChange::Pattern(pattern, None)));
+        let unused: Vec<String> = self
+            .group
+            .patterns()
+            .keys()
+            .filter(|pattern| !used.contains(*pattern))
+            .cloned()
+            .collect();
+        unused
+            .into_iter()
+            .for_each(|pattern| self.change(GroupChange::Pattern(pattern, None)));
     }
 
     /// Looks up the topics of a member's regular expression. Those of other members wait for their own heartbeats.
-    pub(super) fn resolve_pattern(&mut self, turn: &mut ShardTurn<'_>, member: &str) -> Result<(), Refused> {
+    pub(super) fn resolve_pattern(
+        &mut self,
+        turn: &mut ShardTurn<'_>,
+        member: &str,
+    ) -> Result<(), Refused> {
         self.forget_patterns();
-        let pattern = self.group.members().get(member).and_then(|member| member.pattern.clone());
-        let Some(pattern) = pattern.filter(|pattern| !pattern.is_empty()) else { return Ok(()) };
-        let before = self.group.patterns().get(&pattern).map(|before| &before.topics);
+        let pattern = self
+            .group
+            .members()
+            .get(member)
+            .and_then(|member| member.pattern.clone());
+        let Some(pattern) = pattern.filter(|pattern| !pattern.is_empty()) else {
+            return Ok(());
+        };
+        let before = self
+            .group
+            .patterns()
+            .get(&pattern)
+            .map(|before| &before.topics);
         match turn.shared.matching_topics(&pattern) {
             Ok(topics) if before != Some(topics) => {
-                let resolved = Pattern { topics: topics.clone(), resolved_at: turn.date().as_timestamp() };
+                let resolved = Pattern {
+                    topics: topics.clone(),
+                    resolved_at: turn.date().as_timestamp(),
+                };
                 self.change(GroupChange::Pattern(pattern, Some(resolved)));
             }
             Err(reason) if before.is_none() => return Err(invalid_pattern(&pattern, reason)),
@@ -140,12 +185,20 @@ impl Draft {
     }
 
     fn topics_hash(&self, shared: &Shared) -> i64 {
-        shared.topics.as_ref().map_or(0, |known| hash_of(&self.group.topics(), known))
+        shared
+            .topics
+            .as_ref()
+            .map_or(0, |known| hash_of(&self.group.topics(), known))
     }
 
     /// Raises the group epoch if the members, their topics or their assignor changed, and then computes the target
     /// assignment. It is computed at most once in each assignment interval (KIP-1263).
-    pub(super) fn update(&mut self, turn: &ShardTurn<'_>, before: &ConsumerGroup, resubscribed: bool) {
+    pub(super) fn update(
+        &mut self,
+        turn: &ShardTurn<'_>,
+        before: &ConsumerGroup,
+        resubscribed: bool,
+    ) {
         let (shared, now) = (&*turn.shared, turn.date().as_timestamp());
         self.forget_patterns();
         if resubscribed
@@ -155,10 +208,14 @@ impl Draft {
             self.next_epoch(shared);
         }
         let (epoch, target) = (self.group.epoch().epoch, self.group.target_epoch());
-        let interval = shared.config_of(&self.name).consumer.assignment_interval.as_millis() as i64;
+        let interval = shared
+            .config_of(&self.name)
+            .consumer
+            .assignment_interval
+            .as_millis() as i64;
         // The clock may have been set back since then.
-        let is_recent =
-            target.computed_at != 0 && now.saturating_sub(target.computed_at).saturating_abs() < interval;
+        let is_recent = target.computed_at != 0
+            && now.saturating_sub(target.computed_at).saturating_abs() < interval;
         if target.epoch >= epoch || is_recent {
             return;
         }
@@ -169,7 +226,14 @@ impl Draft {
             counts.extend(topics.iter().copied());
             let topics = topics.into_iter().map(|(topic, _)| topic).collect();
             let instance = member.instance.clone();
-            candidates.insert(id.clone(), Candidate { instance, topics, before: self.group.target(id) });
+            candidates.insert(
+                id.clone(),
+                Candidate {
+                    instance,
+                    topics,
+                    before: self.group.target(id),
+                },
+            );
         }
         let assignor = self.group.assignor().unwrap_or(ASSIGNORS[0]).to_owned();
         for (id, target) in assign(&assignor, &candidates, &counts) {
@@ -177,7 +241,10 @@ impl Draft {
                 self.change(GroupChange::Target(id, Some(target)));
             }
         }
-        self.change(GroupChange::TargetEpoch(Some(TargetEpoch { epoch, computed_at: now })));
+        self.change(GroupChange::TargetEpoch(Some(TargetEpoch {
+            epoch,
+            computed_at: now,
+        })));
     }
 
     /// Moves a member toward its target assignment.
@@ -188,12 +255,21 @@ impl Draft {
         owned: Option<&SortedSet<LogId>>,
         resubscribed: bool,
     ) {
-        let Some(subscriber) = self.group.members().get(member) else { return };
-        let topics = turn.shared.topics_with_ids(&self.group.topics_of(subscriber));
+        let Some(subscriber) = self.group.members().get(member) else {
+            return;
+        };
+        let topics = turn
+            .shared
+            .topics_with_ids(&self.group.topics_of(subscriber));
         let topics: SortedSet<TopicId> = topics.into_iter().map(|(topic, _)| topic).collect();
-        let (timeout, is_classic) = (subscriber.rebalance_timeout_ms, subscriber.classic.is_some());
+        let (timeout, is_classic) = (
+            subscriber.rebalance_timeout_ms,
+            subscriber.classic.is_some(),
+        );
         let next = match self.group.kind() {
-            GroupKind::Consumer => next_assignment(&self.group, member, &topics, owned, resubscribed),
+            GroupKind::Consumer => {
+                next_assignment(&self.group, member, &topics, owned, resubscribed)
+            }
             GroupKind::Share => next_share(&self.group, member, &topics),
         };
         if next == self.group.current(member) {
@@ -213,8 +289,14 @@ impl Draft {
 impl Shared {
     /// The topics that exist, with their ids and numbers of partitions.
     fn topics_with_ids(&self, names: &SortedSet<TopicName>) -> Vec<(TopicId, usize)> {
-        let Some(known) = &self.topics else { return Vec::new() };
-        names.iter().filter_map(|name| known.get(name)).map(|topic| (topic.id, topic.partitions)).collect()
+        let Some(known) = &self.topics else {
+            return Vec::new();
+        };
+        names
+            .iter()
+            .filter_map(|name| known.get(name))
+            .map(|topic| (topic.id, topic.partitions))
+            .collect()
     }
 }
 
@@ -232,10 +314,15 @@ impl Draft {
     /// Checks that `id` is the static member `instance`.
     pub(super) fn check_static(&self, id: &str, instance: &str) -> Result<(), Refused> {
         match self.group.static_member(instance) {
-            None => refused(ErrorCode::UnknownMemberId, format!("Instance id {instance} is unknown.")),
+            None => refused(
+                ErrorCode::UnknownMemberId,
+                format!("Instance id {instance} is unknown."),
+            ),
             Some(current) if current != id => refused(
                 ErrorCode::FencedInstanceId,
-                format!("Static member {id} with instance id {instance} was fenced by member {current}."),
+                format!(
+                    "Static member {id} with instance id {instance} was fenced by member {current}."
+                ),
             ),
             Some(_) => Ok(()),
         }
@@ -250,7 +337,8 @@ impl Draft {
         if self.group.members().len() < max || self.group.members().contains_key(id) {
             return Ok(());
         }
-        let message = format!("The {kind} group has reached its maximum capacity of {max} members.");
+        let message =
+            format!("The {kind} group has reached its maximum capacity of {max} members.");
         refused(ErrorCode::GroupMaxSizeReached, message)
     }
 
@@ -267,15 +355,22 @@ impl Draft {
             return if joins {
                 Ok(())
             } else {
-                self.check_member(id).and_then(|()| self.check_epoch(id, epoch, owned))
+                self.check_member(id)
+                    .and_then(|()| self.check_epoch(id, epoch, owned))
             };
         };
         if !joins {
             self.check_static(id, instance)?;
             return self.check_epoch(id, epoch, owned);
         }
-        let Some(current) = self.group.static_member(instance).map(str::to_owned) else { return Ok(()) };
-        let is_classic = self.group.members().get(&current).is_some_and(|member| member.classic.is_some());
+        let Some(current) = self.group.static_member(instance).map(str::to_owned) else {
+            return Ok(());
+        };
+        let is_classic = self
+            .group
+            .members()
+            .get(&current)
+            .is_some_and(|member| member.classic.is_some());
         if !is_classic && self.group.current(&current).epoch != AWAY {
             let message = format!(
                 "Static member {id} with instance id {instance} cannot join the group because the instance id is owned \
@@ -289,14 +384,26 @@ impl Draft {
 
     /// The epoch must be the member's. The one before is accepted too, if the member has no more partitions than it should,
     /// because the response with the new epoch may have been lost.
-    fn check_epoch(&self, id: &str, epoch: i32, owned: Option<&SortedSet<LogId>>) -> Result<(), Refused> {
+    fn check_epoch(
+        &self,
+        id: &str,
+        epoch: i32,
+        owned: Option<&SortedSet<LogId>>,
+    ) -> Result<(), Refused> {
         let current = self.group.current(id);
-        let subset =
-            owned.is_some_and(|owned| owned.iter().all(|place| current.assigned.contains_key(place)));
+        let subset = owned.is_some_and(|owned| {
+            owned
+                .iter()
+                .all(|place| current.assigned.contains_key(place))
+        });
         if epoch == current.epoch || (epoch == current.previous_epoch && subset) {
             return Ok(());
         }
-        let than = if epoch > current.epoch { "greater" } else { "smaller" };
+        let than = if epoch > current.epoch {
+            "greater"
+        } else {
+            "smaller"
+        };
         let message = format!(
             "The consumer group member has a {than} member epoch ({epoch}) than the one known by the group coordinator \
              ({}). The member must abandon all its partitions and rejoin.",

@@ -44,7 +44,11 @@ pub(super) fn for_share_group(request: &GroupRequest) -> Option<ErrorCode> {
 }
 
 /// The error of a request that is invalid in any state of its group.
-pub(super) fn unservable(request: &GroupRequest, version: i16, settings: &Settings) -> Option<ErrorCode> {
+pub(super) fn unservable(
+    request: &GroupRequest,
+    version: i16,
+    settings: &Settings,
+) -> Option<ErrorCode> {
     match request {
         // Only offset requests may use the empty group id, for old simple consumers.
         GroupRequest::JoinGroup(_)
@@ -68,9 +72,13 @@ pub(super) fn unservable(request: &GroupRequest, version: i16, settings: &Settin
                 return Some(ErrorCode::InvalidSessionTimeout);
             }
             let names = join.protocols.iter().map(|protocol| &protocol.name);
-            let texts = names.chain([&join.protocol_type]).chain(&join.group_instance_id);
+            let texts = names
+                .chain([&join.protocol_type])
+                .chain(&join.group_instance_id);
             // A member id is the instance id and 37 more characters.
-            let fit = texts.into_iter().all(|text| fits_schema(text) && text.len() < 30_000);
+            let fit = texts
+                .into_iter()
+                .all(|text| fits_schema(text) && text.len() < 30_000);
             (!fit || join.protocols.len() > PROTOCOLS_MAX).then_some(ErrorCode::InvalidRequest)
         }
         GroupRequest::SyncGroup(sync) if version >= 5 => {
@@ -79,8 +87,13 @@ pub(super) fn unservable(request: &GroupRequest, version: i16, settings: &Settin
         }
         GroupRequest::OffsetCommit(commit) => {
             let fit = commit.topics.iter().all(|topic| fits_schema(&topic.name));
-            let offsets: usize = commit.topics.iter().map(|topic| topic.partitions.len()).sum();
-            let is_large = offsets.saturating_mul(commit.group_id.len()) > GROUP_ID_COPIES_BYTES_MAX;
+            let offsets: usize = commit
+                .topics
+                .iter()
+                .map(|topic| topic.partitions.len())
+                .sum();
+            let is_large =
+                offsets.saturating_mul(commit.group_id.len()) > GROUP_ID_COPIES_BYTES_MAX;
             (!fit)
                 .then_some(ErrorCode::InvalidTopicException)
                 .or(is_large.then_some(ErrorCode::InvalidCommitOffsetSize))
@@ -96,12 +109,12 @@ pub(super) fn append_error(error: ErrorCode) -> ErrorCode {
         | ErrorCode::NotEnoughReplicas
         | ErrorCode::NotEnoughReplicasAfterAppend
         | ErrorCode::RequestTimedOut => ErrorCode::CoordinatorNotAvailable,
-        ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch | ErrorCode::KafkaStorageError => {
-            ErrorCode::NotCoordinator
-        }
-        ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge | ErrorCode::InvalidFetchSize => {
-            ErrorCode::UnknownServerError
-        }
+        ErrorCode::NotLeaderOrFollower
+        | ErrorCode::FencedLeaderEpoch
+        | ErrorCode::KafkaStorageError => ErrorCode::NotCoordinator,
+        ErrorCode::MessageTooLarge
+        | ErrorCode::RecordListTooLarge
+        | ErrorCode::InvalidFetchSize => ErrorCode::UnknownServerError,
         other => other,
     }
 }

@@ -14,7 +14,10 @@ use super::{ShardTurn, Timer};
 impl Shard {
     /// Writes tombstones for expired offsets and for groups without members and offsets.
     pub(super) fn expire_offsets(&mut self, turn: &mut ShardTurn<'_>) {
-        turn.set_timer(Timer::Expiry, turn.shared.settings.offsets_retention_check_interval);
+        turn.set_timer(
+            Timer::Expiry,
+            turn.shared.settings.offsets_retention_check_interval,
+        );
         let retention = turn.shared.settings.offsets_retention;
         let now = turn.date().as_timestamp();
         let mut records = Vec::new();
@@ -45,9 +48,16 @@ impl Shard {
             }
         }
         for name in gone {
-            records.push(GroupRecord::Group { group: name.clone(), value: None });
+            records.push(GroupRecord::Group {
+                group: name.clone(),
+                value: None,
+            });
             if let Some(group) = self.groups.remove(&name) {
-                group.announce(turn, "Dead", coded!("expired", "it has no members, and its offsets expired"));
+                group.announce(
+                    turn,
+                    "Dead",
+                    coded!("expired", "it has no members, and its offsets expired"),
+                );
             }
         }
         self.expire_consumer_groups(turn, &mut records);
@@ -58,10 +68,15 @@ impl Shard {
 
     /// The same for consumer groups, whose offsets expire a time after their commit.
     fn expire_consumer_groups(&self, turn: &mut ShardTurn<'_>, records: &mut Vec<GroupRecord>) {
-        let (now, retention) =
-            (turn.date().as_timestamp(), turn.shared.settings.offsets_retention.as_millis() as i64);
+        let (now, retention) = (
+            turn.date().as_timestamp(),
+            turn.shared.settings.offsets_retention.as_millis() as i64,
+        );
         for (name, _) in self.hard.groups() {
-            let Some(group) = self.hard.consumer_group(name).filter(|_| !self.groups.contains_key(name))
+            let Some(group) = self
+                .hard
+                .consumer_group(name)
+                .filter(|_| !self.groups.contains_key(name))
             else {
                 continue;
             };
@@ -70,7 +85,9 @@ impl Shard {
             for (topic, partitions) in self.hard.offsets_of(name).into_iter().flatten() {
                 for (partition, value) in partitions {
                     let is_old = now.saturating_sub(value.commit_timestamp) >= retention;
-                    if is_old && !subscribed.contains(topic) && !self.hard.is_pending(name, topic, *partition)
+                    if is_old
+                        && !subscribed.contains(topic)
+                        && !self.hard.is_pending(name, topic, *partition)
                     {
                         records.push(tombstone(name, topic, *partition));
                     } else {
@@ -96,7 +113,11 @@ impl Shard {
         let mut records = Vec::new();
         for (group, offsets) in self.hard.offsets() {
             for (topic, partitions) in offsets.iter().filter(|(topic, _)| topics.contains(topic)) {
-                records.extend(partitions.keys().map(|partition| tombstone(group, topic, *partition)));
+                records.extend(
+                    partitions
+                        .keys()
+                        .map(|partition| tombstone(group, topic, *partition)),
+                );
             }
         }
         if !records.is_empty() {
@@ -108,9 +129,9 @@ impl Shard {
 fn expired(group: &ClassicGroup, value: &OffsetValue, now: i64, retention: Duration) -> bool {
     let since = match (group.protocol_type(), group.state()) {
         (None, _) => value.commit_timestamp,
-        (Some(_), State::Empty) => {
-            group.state_since().map_or(value.commit_timestamp, |since| since.as_timestamp())
-        }
+        (Some(_), State::Empty) => group
+            .state_since()
+            .map_or(value.commit_timestamp, |since| since.as_timestamp()),
         (Some(_), State::Stable) if group.is_consumer_group() => value.commit_timestamp,
         _ => return false,
     };

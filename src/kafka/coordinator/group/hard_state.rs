@@ -68,7 +68,10 @@ impl Pending {
 #[derive(Debug, Clone)]
 pub enum Undo {
     /// `before`: `None` if there was no such group.
-    Group { group: String, before: Option<Written> },
+    Group {
+        group: String,
+        before: Option<Written>,
+    },
     /// `back`: the change that undoes the record's.
     Consumer { group: String, back: GroupChange },
     /// The record had no effect.
@@ -86,7 +89,10 @@ pub enum Undo {
     /// An offset of an open transaction.
     Pending { order: u64 },
     /// The end of a transaction: its offsets, and how to undo their commits.
-    Transaction { ended: Vec<(u64, Pending)>, commits: Vec<Undo> },
+    Transaction {
+        ended: Vec<(u64, Pending)>,
+        commits: Vec<Undo>,
+    },
 }
 
 impl Undo {
@@ -96,12 +102,15 @@ impl Undo {
             Undo::Transaction { ended, commits } => (ended.as_slice(), commits.len()),
             _ => (&[][..], 0),
         };
-        ended.iter().take(commits).map(|(_, one)| GroupRecord::Offset {
-            group: one.group.clone(),
-            topic: one.topic.clone(),
-            partition: one.partition,
-            value: one.value.clone(),
-        })
+        ended
+            .iter()
+            .take(commits)
+            .map(|(_, one)| GroupRecord::Offset {
+                group: one.group.clone(),
+                topic: one.topic.clone(),
+                partition: one.partition,
+                value: one.value.clone(),
+            })
     }
 }
 
@@ -110,15 +119,27 @@ impl HardState {
         match record {
             GroupRecord::Group { group, value } => {
                 let before = match value {
-                    Some(value) => self.groups.insert(group.clone(), Written::Classic(value.clone())),
+                    Some(value) => self
+                        .groups
+                        .insert(group.clone(), Written::Classic(value.clone())),
                     None => self.groups.remove(group),
                 };
-                Undo::Group { group: group.clone(), before }
+                Undo::Group {
+                    group: group.clone(),
+                    before,
+                }
             }
-            GroupRecord::Offset { group, topic, partition, value } => {
-                self.commit(group, topic, *partition, value.clone(), u64::MAX)
-            }
-            GroupRecord::Consumer { group, kind, change } => self.change(group, *kind, change),
+            GroupRecord::Offset {
+                group,
+                topic,
+                partition,
+                value,
+            } => self.commit(group, topic, *partition, value.clone(), u64::MAX),
+            GroupRecord::Consumer {
+                group,
+                kind,
+                change,
+            } => self.change(group, *kind, change),
         }
     }
 
@@ -129,16 +150,27 @@ impl HardState {
             }
             let mut group = ConsumerGroup::new(kind);
             group.apply(change);
-            let before = self.groups.insert(name.to_owned(), Written::Consumer(Rc::new(group)));
-            return Undo::Group { group: name.to_owned(), before };
+            let before = self
+                .groups
+                .insert(name.to_owned(), Written::Consumer(Rc::new(group)));
+            return Undo::Group {
+                group: name.to_owned(),
+                before,
+            };
         };
         let back = Rc::make_mut(group).apply(change);
         if group.is_gone() {
             // The group as it was before this record.
             Rc::make_mut(group).apply(&back);
-            return Undo::Group { group: name.to_owned(), before: self.groups.remove(name) };
+            return Undo::Group {
+                group: name.to_owned(),
+                before: self.groups.remove(name),
+            };
         }
-        Undo::Consumer { group: name.to_owned(), back }
+        Undo::Consumer {
+            group: name.to_owned(),
+            back,
+        }
     }
 
     /// Commits an offset. `order`: pending offsets from before are obsolete.
@@ -155,19 +187,43 @@ impl HardState {
             self.groups.insert(group.to_owned(), Written::Offsets);
         }
         let before = self.put(group, topic, partition, value);
-        let obsolete = self.take_pending(|at, one| at < order && one.is_of(group, topic, partition));
-        Undo::Offset { group: group.to_owned(), topic: topic.clone(), partition, before, first, obsolete }
+        let obsolete =
+            self.take_pending(|at, one| at < order && one.is_of(group, topic, partition));
+        Undo::Offset {
+            group: group.to_owned(),
+            topic: topic.clone(),
+            partition,
+            before,
+            first,
+            obsolete,
+        }
     }
 
     /// A record of an open transaction.
     pub(super) fn replay_pending(&mut self, record: &GroupRecord, producer: ProducerId) -> Undo {
-        let GroupRecord::Offset { group, topic, partition, value } = record else {
+        let GroupRecord::Offset {
+            group,
+            topic,
+            partition,
+            value,
+        } = record
+        else {
             return self.replay(record);
         };
         self.last_pending += 1;
         let order = self.last_pending;
-        let (group, topic, partition, value) = (group.clone(), topic.clone(), *partition, value.clone());
-        self.pending.insert(order, Pending { producer, group, topic, partition, value });
+        let (group, topic, partition, value) =
+            (group.clone(), topic.clone(), *partition, value.clone());
+        self.pending.insert(
+            order,
+            Pending {
+                producer,
+                group,
+                topic,
+                partition,
+                value,
+            },
+        );
         Undo::Pending { order }
     }
 
@@ -175,9 +231,17 @@ impl HardState {
     pub(super) fn end_transaction(&mut self, producer: ProducerId, commit: bool) -> Undo {
         let ended = self.take_pending(|_, one| one.producer == producer);
         let commit = commit && !mutated(Mutation::CommitDropsOffsets);
-        let committed = ended.iter().filter(|_| commit || mutated(Mutation::AbortCommitsOffsets));
+        let committed = ended
+            .iter()
+            .filter(|_| commit || mutated(Mutation::AbortCommitsOffsets));
         let commits = committed.map(|(order, one)| {
-            self.commit(&one.group, &one.topic, one.partition, one.value.clone(), *order)
+            self.commit(
+                &one.group,
+                &one.topic,
+                one.partition,
+                one.value.clone(),
+                *order,
+            )
         });
         let commits = commits.collect();
         Undo::Transaction { ended, commits }
@@ -196,13 +260,26 @@ impl HardState {
     }
 
     /// True if an open transaction may still change the committed offset of a partition.
-    pub(super) fn is_pending(&self, group: &str, topic: &TopicName, partition: PartitionIndex) -> bool {
-        self.pending.values().any(|one| one.is_of(group, topic, partition))
+    pub(super) fn is_pending(
+        &self,
+        group: &str,
+        topic: &TopicName,
+        partition: PartitionIndex,
+    ) -> bool {
+        self.pending
+            .values()
+            .any(|one| one.is_of(group, topic, partition))
     }
 
     /// The partitions for which open transactions have offsets of a group.
-    pub(super) fn pending_of(&self, group: &str) -> impl Iterator<Item = (&TopicName, PartitionIndex)> {
-        self.pending.values().filter(move |one| one.group == group).map(|one| (&one.topic, one.partition))
+    pub(super) fn pending_of(
+        &self,
+        group: &str,
+    ) -> impl Iterator<Item = (&TopicName, PartitionIndex)> {
+        self.pending
+            .values()
+            .filter(move |one| one.group == group)
+            .map(|one| (&one.topic, one.partition))
     }
 
     /// True if an open transaction has offsets of a group.
@@ -212,10 +289,16 @@ impl HardState {
 
     pub(super) fn undo(&mut self, undo: Undo) {
         match undo {
-            Undo::Group { group, before: Some(before) } => {
+            Undo::Group {
+                group,
+                before: Some(before),
+            } => {
                 self.groups.insert(group, before);
             }
-            Undo::Group { group, before: None } => {
+            Undo::Group {
+                group,
+                before: None,
+            } => {
                 self.groups.remove(&group);
             }
             Undo::Consumer { group, back } => {
@@ -224,7 +307,14 @@ impl HardState {
                 }
             }
             Undo::Nothing => {}
-            Undo::Offset { group, topic, partition, before, first, obsolete } => {
+            Undo::Offset {
+                group,
+                topic,
+                partition,
+                before,
+                first,
+                obsolete,
+            } => {
                 self.pending.extend(obsolete);
                 self.put(&group, &topic, partition, before);
                 if first {
@@ -235,7 +325,10 @@ impl HardState {
                 self.pending.remove(&order);
             }
             Undo::Transaction { ended, commits } => {
-                commits.into_iter().rev().for_each(|commit| self.undo(commit));
+                commits
+                    .into_iter()
+                    .rev()
+                    .for_each(|commit| self.undo(commit));
                 self.pending.extend(ended);
             }
         }
@@ -251,7 +344,10 @@ impl HardState {
     ) -> Option<OffsetValue> {
         if let Some(value) = value {
             let topics = self.offsets.entry(group.to_owned()).or_default();
-            return topics.entry(topic.clone()).or_default().insert(partition, value);
+            return topics
+                .entry(topic.clone())
+                .or_default()
+                .insert(partition, value);
         }
         let topics = self.offsets.get_mut(group)?;
         let partitions = topics.get_mut(topic)?;
@@ -280,12 +376,14 @@ impl HardState {
 
     /// A consumer group.
     pub(super) fn consumer_group(&self, group: &str) -> Option<&Rc<ConsumerGroup>> {
-        self.modern_group(group).filter(|group| group.kind() == GroupKind::Consumer)
+        self.modern_group(group)
+            .filter(|group| group.kind() == GroupKind::Consumer)
     }
 
     /// A share group.
     pub(super) fn share_group(&self, group: &str) -> Option<&Rc<ConsumerGroup>> {
-        self.modern_group(group).filter(|group| group.kind() == GroupKind::Share)
+        self.modern_group(group)
+            .filter(|group| group.kind() == GroupKind::Share)
     }
 
     /// All groups, ordered by name.

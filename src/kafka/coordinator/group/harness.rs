@@ -72,14 +72,25 @@ impl Harness {
     pub(super) fn begin_load(&mut self) {
         self.epoch = self.epoch.next();
         let partition = self.partition();
-        self.coordinator.on_leader(&mut Turn { now: self.now, fx: &mut self.fx }, partition, self.epoch);
-        self.coordinator.load(partition, self.epoch, &self.log.clone().freeze());
+        self.coordinator.on_leader(
+            &mut Turn {
+                now: self.now,
+                fx: &mut self.fx,
+            },
+            partition,
+            self.epoch,
+        );
+        self.coordinator
+            .load(partition, self.epoch, &self.log.clone().freeze());
     }
 
     pub(super) fn end_load(&mut self, high_watermark: Offset) {
         let partition = self.partition();
         self.coordinator.loaded(
-            &mut Turn { now: self.now, fx: &mut self.fx },
+            &mut Turn {
+                now: self.now,
+                fx: &mut self.fx,
+            },
             partition,
             self.epoch,
             high_watermark,
@@ -89,8 +100,18 @@ impl Harness {
     /// The broker loses leadership and is elected again.
     pub(super) fn resign_and_return(&mut self) {
         let partition = self.partition();
-        self.coordinator.on_resigned(&mut Turn { now: self.now, fx: &mut self.fx }, partition);
-        assert_eq!(self.coordinator.next_deadline(), None, "timers of a partition not led");
+        self.coordinator.on_resigned(
+            &mut Turn {
+                now: self.now,
+                fx: &mut self.fx,
+            },
+            partition,
+        );
+        assert_eq!(
+            self.coordinator.next_deadline(),
+            None,
+            "timers of a partition not led"
+        );
         self.taken.clear();
         self.elect();
     }
@@ -124,9 +145,15 @@ impl Harness {
     ) -> ReplyToken {
         let token = ReplyToken(self.versions.len() as u64);
         self.versions.insert(token, version);
-        let client = ClientInfo { client_id: client.into(), host: "/10.0.0.1".into() };
+        let client = ClientInfo {
+            client_id: client.into(),
+            host: "/10.0.0.1".into(),
+        };
         self.coordinator.handle(
-            &mut Turn { now: self.now, fx: &mut self.fx },
+            &mut Turn {
+                now: self.now,
+                fx: &mut self.fx,
+            },
             token,
             version,
             client,
@@ -137,7 +164,11 @@ impl Harness {
 
     /// The response, if there is one. Panics if the version can't encode it.
     pub(super) fn answer(&mut self, token: ReplyToken) -> Option<Response> {
-        let at = self.fx.replies.iter().position(|(other, _)| *other == token)?;
+        let at = self
+            .fx
+            .replies
+            .iter()
+            .position(|(other, _)| *other == token)?;
         let Some((_, tabmq_effects::Reply::Response(response))) = self.fx.replies.remove(at) else {
             panic!("no response")
         };
@@ -148,7 +179,12 @@ impl Harness {
     }
 
     /// Sends a request, commits all writes, and returns the response.
-    pub(super) fn call(&mut self, version: i16, client: &str, request: impl Into<GroupRequest>) -> Response {
+    pub(super) fn call(
+        &mut self,
+        version: i16,
+        client: &str,
+        request: impl Into<GroupRequest>,
+    ) -> Response {
         let token = self.send(version, client, request);
         self.commit();
         self.answer(token).expect("an answer")
@@ -158,17 +194,27 @@ impl Harness {
         let until = self.now + Duration::from_millis(ms);
         while let Some(due) = self.coordinator.next_deadline().filter(|due| *due <= until) {
             self.now = self.now.max(due);
-            self.coordinator.tick(&mut Turn { now: self.now, fx: &mut self.fx });
+            self.coordinator.tick(&mut Turn {
+                now: self.now,
+                fx: &mut self.fx,
+            });
         }
         self.now = until;
-        self.coordinator.tick(&mut Turn { now: self.now, fx: &mut self.fx });
+        self.coordinator.tick(&mut Turn {
+            now: self.now,
+            fx: &mut self.fx,
+        });
     }
 
     fn take(&mut self) {
         for write in self.coordinator.take_writes() {
-            assert_eq!((write.partition, write.epoch), (self.partition(), self.epoch));
+            assert_eq!(
+                (write.partition, write.epoch),
+                (self.partition(), self.epoch)
+            );
             for (key, value) in &write.records {
-                self.records.push(GroupRecord::decode(key, value.as_ref()).unwrap());
+                self.records
+                    .push(GroupRecord::decode(key, value.as_ref()).unwrap());
             }
             self.taken.push(write);
         }
@@ -182,7 +228,14 @@ impl Harness {
             set_base_offset(&mut batch, self.end);
             self.log.extend_from_slice(&batch);
             self.end = self.end.plus(write.records.len() as i64);
-            self.coordinator.appended(&mut Turn { now: self.now, fx: &mut self.fx }, write.id, Ok(self.end));
+            self.coordinator.appended(
+                &mut Turn {
+                    now: self.now,
+                    fx: &mut self.fx,
+                },
+                write.id,
+                Ok(self.end),
+            );
         }
     }
 
@@ -191,7 +244,14 @@ impl Harness {
         loop {
             self.append();
             let partition = self.partition();
-            self.coordinator.committed(&mut Turn { now: self.now, fx: &mut self.fx }, partition, self.end);
+            self.coordinator.committed(
+                &mut Turn {
+                    now: self.now,
+                    fx: &mut self.fx,
+                },
+                partition,
+                self.end,
+            );
             self.take();
             if self.taken.is_empty() {
                 break;
@@ -203,7 +263,14 @@ impl Harness {
     pub(super) fn refuse(&mut self, error: ErrorCode) {
         self.take();
         for write in std::mem::take(&mut self.taken) {
-            self.coordinator.appended(&mut Turn { now: self.now, fx: &mut self.fx }, write.id, Err(error));
+            self.coordinator.appended(
+                &mut Turn {
+                    now: self.now,
+                    fx: &mut self.fx,
+                },
+                write.id,
+                Err(error),
+            );
         }
     }
 
@@ -217,7 +284,12 @@ impl Harness {
     pub(super) fn states(&mut self) -> Vec<(&'static str, i32, String)> {
         let events = std::mem::take(&mut self.fx.events).into_iter();
         let states = events.filter_map(|event| match event {
-            ClusterEvent::GroupState { state, generation, reason, .. } => Some((state, generation.0, reason)),
+            ClusterEvent::GroupState {
+                state,
+                generation,
+                reason,
+                ..
+            } => Some((state, generation.0, reason)),
             _ => None,
         });
         states.collect()
@@ -248,9 +320,15 @@ impl Harness {
 
     /// Makes a stable group of these clients, in generation 1. Returns their member ids, the leader's first.
     pub(super) fn stable_group(&mut self, clients: &[&str]) -> Vec<String> {
-        let ids: Vec<String> = clients.iter().map(|client| self.member_id(client)).collect();
-        let joins: Vec<ReplyToken> =
-            ids.iter().zip(clients).map(|(id, client)| self.send(5, client, join(id))).collect();
+        let ids: Vec<String> = clients
+            .iter()
+            .map(|client| self.member_id(client))
+            .collect();
+        let joins: Vec<ReplyToken> = ids
+            .iter()
+            .zip(clients)
+            .map(|(id, client)| self.send(5, client, join(id)))
+            .collect();
         self.advance(INITIAL_DELAY_MS * 2);
         for token in joins {
             assert_eq!(join_of(self.answer(token).expect("joined")).error_code, 0);
@@ -265,13 +343,20 @@ impl Harness {
     pub(super) fn sync_all(&mut self, ids: &[String], generation: i32) {
         let mut tokens = Vec::new();
         for (at, id) in ids.iter().enumerate() {
-            let assigned: Vec<&str> = if at == 0 { ids.iter().map(String::as_str).collect() } else { vec![] };
+            let assigned: Vec<&str> = if at == 0 {
+                ids.iter().map(String::as_str).collect()
+            } else {
+                vec![]
+            };
             tokens.push(self.send(3, "c", sync(id, generation, &assigned)));
         }
         self.commit();
         for (token, id) in tokens.into_iter().zip(ids) {
             let response = sync_of(self.answer(token).expect("synced"));
-            assert_eq!((response.error_code, &response.assignment[..]), (0, id.as_bytes()));
+            assert_eq!(
+                (response.error_code, &response.assignment[..]),
+                (0, id.as_bytes())
+            );
         }
     }
 
@@ -350,7 +435,9 @@ pub(super) fn sync_of(response: Response) -> SyncGroupResponse {
 
 pub(super) fn leave(member: &str) -> LeaveGroupRequest {
     let identity = leave_group_request::MemberIdentity::default().with_member_id(text(member));
-    LeaveGroupRequest::default().with_group_id(group()).with_members(vec![identity])
+    LeaveGroupRequest::default()
+        .with_group_id(group())
+        .with_members(vec![identity])
 }
 
 pub(super) fn leave_of(response: Response) -> LeaveGroupResponse {
@@ -384,9 +471,16 @@ pub(super) fn commit_request(
 
 /// Partition and error code of each result of a commit.
 pub(super) fn commit_errors(response: Response) -> Vec<(i32, i16)> {
-    let Response::OffsetCommit(response) = response else { panic!("{response:?}") };
-    let partitions = response.topics.into_iter().flat_map(|topic| topic.partitions);
-    partitions.map(|partition| (partition.partition_index, partition.error_code)).collect()
+    let Response::OffsetCommit(response) = response else {
+        panic!("{response:?}")
+    };
+    let partitions = response
+        .topics
+        .into_iter()
+        .flat_map(|topic| topic.partitions);
+    partitions
+        .map(|partition| (partition.partition_index, partition.error_code))
+        .collect()
 }
 
 /// A request for all offsets of the group, in the form of version 8.
@@ -399,17 +493,22 @@ pub(super) fn fetch_all(require_stable: bool) -> OffsetFetchRequest {
 
 /// Topic, partition and offset of each result of an OffsetFetch in version 8.
 pub(super) fn fetched(response: Response) -> Vec<(String, i32, i64)> {
-    let Response::OffsetFetch(response) = response else { panic!("{response:?}") };
+    let Response::OffsetFetch(response) = response else {
+        panic!("{response:?}")
+    };
     let topics = response.groups.into_iter().flat_map(|group| {
         assert_eq!(group.error_code, 0);
         group.topics
     });
     let offsets = topics.flat_map(|topic| {
         let name = topic.name.to_string();
-        topic
-            .partitions
-            .into_iter()
-            .map(move |partition| (name.clone(), partition.partition_index, partition.committed_offset))
+        topic.partitions.into_iter().map(move |partition| {
+            (
+                name.clone(),
+                partition.partition_index,
+                partition.committed_offset,
+            )
+        })
     });
     offsets.collect()
 }
@@ -418,13 +517,26 @@ pub(super) fn fetched(response: Response) -> Vec<(String, i32, i64)> {
 pub(super) type GroupInShort = (i32, Option<String>, Option<String>, Vec<(String, String)>);
 
 pub(super) fn group_in_short(record: &GroupRecord) -> GroupInShort {
-    let GroupRecord::Group { group, value: Some(value) } = record else { panic!("{record:?}") };
+    let GroupRecord::Group {
+        group,
+        value: Some(value),
+    } = record
+    else {
+        panic!("{record:?}")
+    };
     assert_eq!(group, GROUP);
-    let members = value
-        .members
-        .iter()
-        .map(|member| (member.member_id.clone(), String::from_utf8(member.assignment.to_vec()).unwrap()));
-    (value.generation.0, value.protocol.clone(), value.leader.clone(), members.collect())
+    let members = value.members.iter().map(|member| {
+        (
+            member.member_id.clone(),
+            String::from_utf8(member.assignment.to_vec()).unwrap(),
+        )
+    });
+    (
+        value.generation.0,
+        value.protocol.clone(),
+        value.leader.clone(),
+        members.collect(),
+    )
 }
 
 /// The id of a topic whose name is one letter.
@@ -438,9 +550,19 @@ impl Harness {
         let known = topics.iter().map(|(name, partitions)| {
             (
                 tabmq_base::types::TopicName::from(*name),
-                KnownTopic { id: topic_id(name), partitions: *partitions },
+                KnownTopic {
+                    id: topic_id(name),
+                    partitions: *partitions,
+                },
             )
         });
-        self.coordinator.topics_changed(&mut Turn { now: self.now, fx: &mut self.fx }, known.collect(), &[]);
+        self.coordinator.topics_changed(
+            &mut Turn {
+                now: self.now,
+                fx: &mut self.fx,
+            },
+            known.collect(),
+            &[],
+        );
     }
 }

@@ -28,7 +28,11 @@ impl Shard {
 }
 
 impl ClassicGroup {
-    fn heartbeat(&self, turn: &mut ShardTurn<'_>, request: &HeartbeatRequest) -> Result<(), ErrorCode> {
+    fn heartbeat(
+        &self,
+        turn: &mut ShardTurn<'_>,
+        request: &HeartbeatRequest,
+    ) -> Result<(), ErrorCode> {
         let id = request.member_id.as_str();
         self.validate_member(id, request.group_instance_id.as_deref())?;
         if request.generation_id != self.generation.0 {

@@ -49,15 +49,25 @@ struct StaticReplaced {
 }
 
 impl Join {
-    fn new(token: ReplyToken, version: i16, client: &ClientInfo, request: JoinGroupRequest) -> Self {
+    fn new(
+        token: ReplyToken,
+        version: i16,
+        client: &ClientInfo,
+        request: JoinGroupRequest,
+    ) -> Self {
         let protocols = request.protocols.into_iter();
         Self {
             waiter: Waiter { token, version },
             member: request.member_id.to_string(),
-            instance: request.group_instance_id.map(|instance| instance.to_string()),
+            instance: request
+                .group_instance_id
+                .map(|instance| instance.to_string()),
             protocol_type: request.protocol_type.to_string(),
             protocols: protocols
-                .map(|protocol| Protocol { name: protocol.name.to_string(), metadata: protocol.metadata })
+                .map(|protocol| Protocol {
+                    name: protocol.name.to_string(),
+                    metadata: protocol.metadata,
+                })
                 .collect(),
             session_timeout_ms: request.session_timeout_ms,
             rebalance_timeout_ms: match version {
@@ -71,14 +81,20 @@ impl Join {
     }
 
     fn refuse(&self, turn: &mut ShardTurn<'_>, member: &str, error: ErrorCode) {
-        turn.reply(self.waiter.token, join_error(member, self.waiter.version, error));
+        turn.reply(
+            self.waiter.token,
+            join_error(member, self.waiter.version, error),
+        );
     }
 }
 
 /// A member id that begins with `name`, as far as the id then fits the group's records.
 pub(super) fn new_member_id(name: &str, rng: &mut Rng) -> String {
     let suffix = format!("-{}", rng.uuid());
-    format!("{}{suffix}", &name[..name.floor_char_boundary(i16::MAX as usize - suffix.len())])
+    format!(
+        "{}{suffix}",
+        &name[..name.floor_char_boundary(i16::MAX as usize - suffix.len())]
+    )
 }
 
 impl Shard {
@@ -102,7 +118,9 @@ impl Shard {
         }
         // A group without members may change its type.
         let generation = Generation(consumer_group.map_or(0, |group| group.epoch().epoch));
-        let mut records = consumer_group.map(|group| deletion(&name, group)).unwrap_or_default();
+        let mut records = consumer_group
+            .map(|group| deletion(&name, group))
+            .unwrap_or_default();
         let group = || ClassicGroup::simple(name.clone(), Some(turn.date()));
         let group = self.groups.entry(name.clone()).or_insert_with(group);
         if is_new_group {
@@ -145,7 +163,9 @@ impl ClassicGroup {
             State::Empty => true,
             // Counts the members that have rejoined. So if the group is too large, the last ones to rejoin are refused.
             State::PreparingRebalance => {
-                let waits = self.member(member).is_some_and(|member| member.awaiting_join.is_some());
+                let waits = self
+                    .member(member)
+                    .is_some_and(|member| member.awaiting_join.is_some());
                 waits || self.joined_count() < size_max
             }
             State::CompletingRebalance | State::Stable => {
@@ -178,7 +198,12 @@ impl ClassicGroup {
             self.new_member_added = true;
         }
         let reason = match &join.instance {
-            Some(instance) => coded!("staticJoined", "static member {instance} joined as {id}", instance, id),
+            Some(instance) => coded!(
+                "staticJoined",
+                "static member {instance} joined as {id}",
+                instance,
+                id
+            ),
             None => coded!("joined", "{id} joined", id),
         };
         let member = Member {
@@ -202,7 +227,9 @@ impl ClassicGroup {
 
     /// An existing member joins again.
     fn rejoin(&mut self, turn: &mut ShardTurn<'_>, join: Join) {
-        let Some(member) = self.member(&join.member) else { return };
+        let Some(member) = self.member(&join.member) else {
+            return;
+        };
         let same = member.protocols == join.protocols;
         let leads = self.is_leader(&join.member);
         let id = &join.member;
@@ -210,7 +237,11 @@ impl ClassicGroup {
             State::PreparingRebalance => coded!("rejoined", "{id} rejoined", id),
             // The member may not have received the first response.
             State::CompletingRebalance if same => return self.tell_generation(turn, &join, leads),
-            State::Stable if leads => coded!("leaderAsked", "the leader {id} asked for a new assignment", id),
+            State::Stable if leads => coded!(
+                "leaderAsked",
+                "the leader {id} asked for a new assignment",
+                id
+            ),
             State::Stable if same => return self.tell_generation(turn, &join, false),
             State::CompletingRebalance | State::Stable => {
                 coded!("subscribed", "{id} changed its subscription", id)
@@ -224,11 +255,16 @@ impl ClassicGroup {
 
     fn tell_generation(&self, turn: &mut ShardTurn<'_>, join: &Join, with_members: bool) {
         let response = self.joined_response(&join.member, with_members);
-        turn.reply(join.waiter.token, for_join_version(response, join.waiter.version));
+        turn.reply(
+            join.waiter.token,
+            for_join_version(response, join.waiter.version),
+        );
     }
 
     fn update_member(&mut self, turn: &mut ShardTurn<'_>, join: Join) {
-        let Some(member) = self.member_mut(&join.member) else { return };
+        let Some(member) = self.member_mut(&join.member) else {
+            return;
+        };
         member.protocols = join.protocols;
         member.rebalance_timeout_ms = join.rebalance_timeout_ms;
         member.session_timeout_ms = join.session_timeout_ms;
@@ -248,7 +284,9 @@ impl ClassicGroup {
         mut join: Join,
     ) {
         let was_leader = self.is_leader(old_id);
-        let Some(old) = self.rename_static(old_id, &new_id) else { return };
+        let Some(old) = self.rename_static(old_id, &new_id) else {
+            return;
+        };
         self.cancel_session(turn, old_id);
         let fenced = ErrorCode::FencedInstanceId;
         if let Some(waiter) = old.awaiting_join {
@@ -269,11 +307,19 @@ impl ClassicGroup {
         self.update_member(turn, join);
         match self.state() {
             State::Stable if self.select_protocol() == self.protocol => {
-                let assignment =
-                    self.members().map(|member| (member.id.clone(), member.assignment.clone())).collect();
+                let assignment = self
+                    .members()
+                    .map(|member| (member.id.clone(), member.assignment.clone()))
+                    .collect();
                 let record = self.record(&assignment);
                 let (group, generation) = (self.id().to_owned(), self.generation);
-                let replaced = StaticReplaced { generation, old_id: old.id, new_id, was_leader, waiter };
+                let replaced = StaticReplaced {
+                    generation,
+                    old_id: old.id,
+                    new_id,
+                    was_leader,
+                    waiter,
+                };
                 turn.write(vec![record]);
                 turn.then(move |shard, turn, written| {
                     if let Some(group) = shard.groups.get_mut(&group) {
@@ -295,7 +341,13 @@ impl ClassicGroup {
         replaced: StaticReplaced,
         written: Result<(), ErrorCode>,
     ) {
-        let StaticReplaced { generation, old_id, new_id, was_leader, waiter } = replaced;
+        let StaticReplaced {
+            generation,
+            old_id,
+            new_id,
+            was_leader,
+            waiter,
+        } = replaced;
         let unchanged = self.state() == State::Stable && self.generation == generation;
         let waits = |member: &Member| member.awaiting_join == Some(waiter);
         if !unchanged || !self.member(&new_id).is_some_and(waits) {
@@ -306,7 +358,10 @@ impl ClassicGroup {
             member.awaiting_join = None;
         }
         if let Err(error) = written {
-            return turn.reply(waiter.token, join_error("", waiter.version, append_error(error)));
+            return turn.reply(
+                waiter.token,
+                join_error("", waiter.version, append_error(error)),
+            );
         }
         let leads = self.is_leader(&new_id);
         let mut response = self.joined_response(&new_id, leads && waiter.version >= 9);

@@ -30,9 +30,13 @@ impl Shard {
             0..=2 => vec![MemberIdentity::default().with_member_id(request.member_id)],
             _ => request.members,
         };
-        let unknown = |identity: &MemberIdentity| leave_result(identity, Some(ErrorCode::UnknownMemberId));
+        let unknown =
+            |identity: &MemberIdentity| leave_result(identity, Some(ErrorCode::UnknownMemberId));
         let group = request.group_id.as_str();
-        let members = match (self.groups.get_mut(group), self.hard.consumer_group(group).cloned()) {
+        let members = match (
+            self.groups.get_mut(group),
+            self.hard.consumer_group(group).cloned(),
+        ) {
             (None, None) => leaving.iter().map(unknown).collect(),
             (Some(group), _) => group.leave(turn, &leaving),
             (None, Some(members)) => self.members_leave(turn, Draft::new(group, members), &leaving),
@@ -42,7 +46,9 @@ impl Shard {
         turn.then(move |_, turn, written| {
             let response = match written {
                 Ok(()) => for_leave_version(response, version),
-                Err(error) => LeaveGroupResponse::default().with_error_code(append_error(error).code()),
+                Err(error) => {
+                    LeaveGroupResponse::default().with_error_code(append_error(error).code())
+                }
             };
             turn.reply(token, response);
         });
@@ -57,15 +63,20 @@ pub fn remove_member(
     member: &str,
     why: &str,
 ) {
-    let Ok(partition) = groups.partition_of(group) else { return };
+    let Ok(partition) = groups.partition_of(group) else {
+        return;
+    };
 
-    groups.on_shard(turn, partition, |shard, turn| match shard.groups.get_mut(group) {
-        Some(classic) => {
-            let identity =
-                MemberIdentity::default().with_member_id(wire(member)).with_reason(Some(wire(why)));
-            classic.leave(turn, &[identity]);
+    groups.on_shard(turn, partition, |shard, turn| {
+        match shard.groups.get_mut(group) {
+            Some(classic) => {
+                let identity = MemberIdentity::default()
+                    .with_member_id(wire(member))
+                    .with_reason(Some(wire(why)));
+                classic.leave(turn, &[identity]);
+            }
+            None => shard.expel(turn, group, member, left(&[(member.to_owned(), why)])),
         }
-        None => shard.expel(turn, group, member, left(&[(member.to_owned(), why)])),
     });
 }
 
@@ -74,11 +85,18 @@ fn left(gone: &[(String, &str)]) -> Coded {
     let left = |id: &str, why| coded!("left", "{id} left", id).noting(why);
     let sentences: Vec<String> = gone.iter().map(|(id, why)| left(id, why).text).collect();
     let ids: Vec<&str> = gone.iter().map(|(id, _)| id.as_str()).collect();
-    Coded { text: sentences.join("; "), ..left(&ids.join(", "), gone[0].1) }
+    Coded {
+        text: sentences.join("; "),
+        ..left(&ids.join(", "), gone[0].1)
+    }
 }
 
 impl ClassicGroup {
-    fn leave(&mut self, turn: &mut ShardTurn<'_>, leaving: &[MemberIdentity]) -> Vec<MemberResponse> {
+    fn leave(
+        &mut self,
+        turn: &mut ShardTurn<'_>,
+        leaving: &[MemberIdentity],
+    ) -> Vec<MemberResponse> {
         let mut gone = Vec::new();
         let mut answers = Vec::new();
         for identity in leaving {
@@ -107,7 +125,9 @@ impl ClassicGroup {
         let instance = identity.group_instance_id.as_deref();
         if id.is_empty() {
             let by_instance = instance.and_then(|instance| self.static_member_id(instance));
-            return by_instance.map(str::to_owned).ok_or(ErrorCode::UnknownMemberId);
+            return by_instance
+                .map(str::to_owned)
+                .ok_or(ErrorCode::UnknownMemberId);
         }
         if !self.pending_join.contains(id) {
             self.validate_member(id, instance)?;

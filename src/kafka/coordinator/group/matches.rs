@@ -19,17 +19,24 @@ pub(super) struct Matches {
 }
 
 impl Shared {
-    pub(super) fn matching_topics(&mut self, pattern: &str) -> Result<&SortedSet<TopicName>, Invalid> {
+    pub(super) fn matching_topics(
+        &mut self,
+        pattern: &str,
+    ) -> Result<&SortedSet<TopicName>, Invalid> {
         if self.matches.bytes > BYTES_MAX {
             self.matches = Matches::default();
         }
-        let found = self.matches.by_pattern.entry(pattern.to_owned()).or_insert_with(|| {
-            self.matches.bytes += ENTRY_BYTES + pattern.len();
-            let names = self.topics.iter().flatten().map(|(name, _)| name);
-            let topics = Matcher::new(pattern)?.filter(names, |name| name.as_str())?;
-            self.matches.bytes += topics.len() * size_of::<TopicName>();
-            Ok(topics.into_iter().cloned().collect())
-        });
+        let found = self
+            .matches
+            .by_pattern
+            .entry(pattern.to_owned())
+            .or_insert_with(|| {
+                self.matches.bytes += ENTRY_BYTES + pattern.len();
+                let names = self.topics.iter().flatten().map(|(name, _)| name);
+                let topics = Matcher::new(pattern)?.filter(names, |name| name.as_str())?;
+                self.matches.bytes += topics.len() * size_of::<TopicName>();
+                Ok(topics.into_iter().cloned().collect())
+            });
         found.as_ref().map_err(|reason| *reason)
     }
 }

@@ -17,7 +17,8 @@ use tabmq_protocol::consumer_protocol::{
 
 use super::classic_group::{CONSUMER, ClassicGroup, Protocol};
 use super::consumer_group::{
-    ClassicClient, Current, Epoch, GroupChange, MemberState, Subscriber, Target, TargetEpoch, hash_of,
+    ClassicClient, Current, Epoch, GroupChange, MemberState, Subscriber, Target, TargetEpoch,
+    hash_of,
 };
 use super::draft::{Draft, Refused, refused};
 use super::schema::{GroupRecord, GroupValue, MemberValue, deletion};
@@ -28,15 +29,22 @@ use super::{ShardTurn, Shared};
 pub(super) fn upgraded(turn: &ShardTurn<'_>, classic: &ClassicGroup) -> Result<Draft, Refused> {
     let name = classic.id();
     let mut draft = Draft::new(name, Rc::default());
-    draft.records.push(GroupRecord::Group { group: name.to_owned(), value: None });
+    draft.records.push(GroupRecord::Group {
+        group: name.to_owned(),
+        value: None,
+    });
     let epoch = classic.generation.0;
     if classic.size() == 0 {
         // No epoch means two assignments.
-        draft.change(GroupChange::Epoch(Some(Epoch { epoch, topics_hash: 0 })));
+        draft.change(GroupChange::Epoch(Some(Epoch {
+            epoch,
+            topics_hash: 0,
+        })));
         return Ok(draft);
     }
     let cannot = |reason: &str| {
-        let message = format!("Cannot upgrade classic group {name} to consumer group because {reason}.");
+        let message =
+            format!("Cannot upgrade classic group {name} to consumer group because {reason}.");
         refused(ErrorCode::GroupIdNotFound, message)
     };
     if !turn.shared.settings.upgrades {
@@ -50,13 +58,20 @@ pub(super) fn upgraded(turn: &ShardTurn<'_>, classic: &ClassicGroup) -> Result<D
     }
     let mut assignments = Vec::new();
     for member in classic.members() {
-        let protocols = member.protocols.iter().map(|one| (one.name.clone(), one.metadata.clone()));
+        let protocols = member
+            .protocols
+            .iter()
+            .map(|one| (one.name.clone(), one.metadata.clone()));
         let metadata = match &classic.protocol {
             Some(protocol) => member.metadata(Some(protocol)),
-            None => member.protocols.first().map(|protocol| protocol.metadata.clone()),
+            None => member
+                .protocols
+                .first()
+                .map(|protocol| protocol.metadata.clone()),
         };
         let subscription = metadata.and_then(|metadata| decode_subscription(&metadata));
-        let (Some(topics), Some(assigned)) = (subscription, decode_assignment(&member.assignment)) else {
+        let (Some(topics), Some(assigned)) = (subscription, decode_assignment(&member.assignment))
+        else {
             return cannot("the embedded consumer protocol is malformed");
         };
         if has_user_data(&member.assignment) {
@@ -83,9 +98,16 @@ pub(super) fn upgraded(turn: &ShardTurn<'_>, classic: &ClassicGroup) -> Result<D
         assignments.push((member.id.clone(), turn.shared.places(&assigned)));
     }
     // The members have reached the generation, with the assignment of their leader.
-    let topics_hash = turn.shared.topics.as_ref().map_or(0, |known| hash_of(&draft.group.topics(), known));
+    let topics_hash = turn
+        .shared
+        .topics
+        .as_ref()
+        .map_or(0, |known| hash_of(&draft.group.topics(), known));
     draft.change(GroupChange::Epoch(Some(Epoch { epoch, topics_hash })));
-    draft.change(GroupChange::TargetEpoch(Some(TargetEpoch { epoch, computed_at: 0 })));
+    draft.change(GroupChange::TargetEpoch(Some(TargetEpoch {
+        epoch,
+        computed_at: 0,
+    })));
     for (member, places) in assignments {
         let current = Current {
             epoch,
@@ -105,10 +127,13 @@ impl Shared {
     pub(super) fn places(&self, topics: &SortedMap<TopicName, Vec<i32>>) -> Target {
         let mut places = Target::new();
         for (name, partitions) in topics {
-            let Some(topic) = self.topics.as_ref().and_then(|topics| topics.get(name)) else { continue };
-            places.extend(
-                partitions.iter().map(|index| LogId { topic_id: topic.id, partition: (*index).into() }),
-            );
+            let Some(topic) = self.topics.as_ref().and_then(|topics| topics.get(name)) else {
+                continue;
+            };
+            places.extend(partitions.iter().map(|index| LogId {
+                topic_id: topic.id,
+                partition: (*index).into(),
+            }));
         }
         places
     }
@@ -120,9 +145,16 @@ impl Shared {
     ) -> SortedMap<TopicName, Vec<i32>> {
         let mut topics: SortedMap<TopicName, Vec<i32>> = SortedMap::new();
         for place in places {
-            let named = self.topics.iter().flatten().find(|(_, topic)| topic.id == place.topic_id);
+            let named = self
+                .topics
+                .iter()
+                .flatten()
+                .find(|(_, topic)| topic.id == place.topic_id);
             if let Some((name, _)) = named {
-                topics.entry(name.clone()).or_default().push(place.partition.0);
+                topics
+                    .entry(name.clone())
+                    .or_default()
+                    .push(place.partition.0);
             }
         }
         topics
@@ -138,26 +170,46 @@ impl Shard {
         leaving: &[String],
         reason: Coded,
     ) {
-        let Draft { name, group, mut records } = draft;
+        let Draft {
+            name,
+            group,
+            mut records,
+        } = draft;
         records.extend(deletion(&name, &group));
-        let staying = || group.members().iter().filter(|(id, _)| !leaving.contains(id));
+        let staying = || {
+            group
+                .members()
+                .iter()
+                .filter(|(id, _)| !leaving.contains(id))
+        };
         let protocols = |member: &Subscriber| member.classic.clone().unwrap_or_default().protocols;
         let shared_protocol = staying().next().and_then(|(_, member)| {
             let shared = |name: &String| {
-                staying().all(|(_, other)| protocols(other).iter().any(|(supported, _)| supported == name))
+                staying().all(|(_, other)| {
+                    protocols(other)
+                        .iter()
+                        .any(|(supported, _)| supported == name)
+                })
             };
-            protocols(member).into_iter().map(|(name, _)| name).find(shared)
+            protocols(member)
+                .into_iter()
+                .map(|(name, _)| name)
+                .find(shared)
         });
         let members = staying().map(|(id, member)| {
-            let metadata =
-                protocols(member).into_iter().find(|(name, _)| Some(name) == shared_protocol.as_ref());
+            let metadata = protocols(member)
+                .into_iter()
+                .find(|(name, _)| Some(name) == shared_protocol.as_ref());
             MemberValue {
                 member_id: id.clone(),
                 instance_id: member.instance.clone(),
                 client_id: member.client_id.clone(),
                 client_host: member.client_host.clone(),
                 rebalance_timeout_ms: Some(member.rebalance_timeout_ms),
-                session_timeout_ms: member.classic.as_ref().map_or(0, |classic| classic.session_timeout_ms),
+                session_timeout_ms: member
+                    .classic
+                    .as_ref()
+                    .map_or(0, |classic| classic.session_timeout_ms),
                 subscription: metadata.map(|(_, metadata)| metadata).unwrap_or_default(),
                 assignment: encode_assignment(&turn.shared.named(&group.target(id))),
             }
@@ -172,10 +224,20 @@ impl Shard {
         };
         let mut classic = ClassicGroup::written(name.clone(), Some(&value));
         for member in classic.members_mut() {
-            let told = group.members().get(&member.id).map(protocols).unwrap_or_default();
-            member.protocols = told.into_iter().map(|(name, metadata)| Protocol { name, metadata }).collect();
+            let told = group
+                .members()
+                .get(&member.id)
+                .map(protocols)
+                .unwrap_or_default();
+            member.protocols = told
+                .into_iter()
+                .map(|(name, metadata)| Protocol { name, metadata })
+                .collect();
         }
-        records.push(GroupRecord::Group { group: name.clone(), value: Some(value) });
+        records.push(GroupRecord::Group {
+            group: name.clone(),
+            value: Some(value),
+        });
         turn.write(records);
         classic.restored(turn, reason);
         self.groups.insert(name, classic);

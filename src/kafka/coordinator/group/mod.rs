@@ -183,8 +183,16 @@ impl Wait {
     /// Why the coordinator removes a member that did not do it, for the group's event.
     fn overdue(self, id: &str) -> Coded {
         match self {
-            Wait::Session => coded!("sessionEnded", "{id} was silent until its session ended", id),
-            Wait::Revocation => coded!("notRevoked", "{id} did not give up its partitions in time", id),
+            Wait::Session => coded!(
+                "sessionEnded",
+                "{id} was silent until its session ended",
+                id
+            ),
+            Wait::Revocation => coded!(
+                "notRevoked",
+                "{id} did not give up its partitions in time",
+                id
+            ),
             Wait::Rejoin => coded!("notRejoined", "{id} did not rejoin in time", id),
             Wait::Sync => coded!("notSynced", "{id} did not fetch the assignment in time", id),
         }
@@ -193,15 +201,25 @@ impl Wait {
 
 impl Timer {
     fn member(group: &str, member: &str, wait: Wait) -> Self {
-        Timer::Member { group: group.to_owned(), member: member.to_owned(), wait }
+        Timer::Member {
+            group: group.to_owned(),
+            member: member.to_owned(),
+            wait,
+        }
     }
 }
 
 /// A response to which several partitions contribute.
 #[derive(Debug, Clone)]
 enum Gather {
-    Fetch { version: i16, groups: Vec<Option<OffsetFetchResponseGroup>> },
-    Delete { results: Vec<DeletableGroupResult>, waiting: usize },
+    Fetch {
+        version: i16,
+        groups: Vec<Option<OffsetFetchResponseGroup>>,
+    },
+    Delete {
+        results: Vec<DeletableGroupResult>,
+        waiting: usize,
+    },
 }
 
 impl GroupCoordinator {
@@ -215,7 +233,9 @@ impl GroupCoordinator {
             initial_rebalance_delay: config.group_initial_rebalance_delay(),
             offset_metadata_max: config.offset_metadata_max_bytes().max(0) as usize,
             offsets_commit_timeout: config.offsets_commit_timeout(),
-            offsets_retention: Duration::from_secs(60 * config.offsets_retention_minutes().unsigned_abs()),
+            offsets_retention: Duration::from_secs(
+                60 * config.offsets_retention_minutes().unsigned_abs(),
+            ),
             offsets_retention_check_interval: config.offsets_retention_check_interval(),
             offsets_partitions: config.offsets_topic_num_partitions().max(1) as usize,
             consumer_group_size_max: config.group_consumer_max_size().max(1) as usize,
@@ -224,7 +244,8 @@ impl GroupCoordinator {
             downgrades: matches!(policy.as_deref(), Some("bidirectional" | "downgrade")),
             migrates: policy.as_deref() != Some("disabled"),
         };
-        let (gathers, topic_names, configured) = (SortedMap::new(), SortedMap::new(), SortedMap::new());
+        let (gathers, topic_names, configured) =
+            (SortedMap::new(), SortedMap::new(), SortedMap::new());
         let matches = matches::Matches::default();
         Self::leading_nothing(Shared {
             settings,
@@ -259,7 +280,9 @@ impl GroupCoordinator {
             self.shared.matches = matches::Matches::default();
         }
         for topic in gone {
-            topics.remove(topic).and_then(|topic| names.remove(&topic.id));
+            topics
+                .remove(topic)
+                .and_then(|topic| names.remove(&topic.id));
         }
         for (name, topic) in changed {
             names.insert(topic.id, name.clone());
@@ -272,7 +295,9 @@ impl GroupCoordinator {
             return;
         }
         for partition in self.led() {
-            self.on_shard(turn, partition, |shard, turn| shard.topics_deleted(turn, gone));
+            self.on_shard(turn, partition, |shard, turn| {
+                shard.topics_deleted(turn, gone)
+            });
         }
     }
 
@@ -280,7 +305,9 @@ impl GroupCoordinator {
     pub fn offsets_partitions(&self) -> usize {
         let topics = self.shared.topics.as_ref();
         let actual = topics.and_then(|topics| topics.get(&TopicName::from(OFFSETS_TOPIC.name)));
-        actual.map_or(self.shared.settings.offsets_partitions, |topic| topic.partitions)
+        actual.map_or(self.shared.settings.offsets_partitions, |topic| {
+            topic.partitions
+        })
     }
 
     /// Serves a request. The response goes to `fx`, at once or later.
@@ -295,12 +322,16 @@ impl GroupCoordinator {
         if let GroupRequest::ConsumerGroupHeartbeat(heartbeat) = &request
             && let Err((error, message)) = consumer_heartbeat::malformed(version, heartbeat)
         {
-            return turn.fx.reply(token, consumer_heartbeat::heartbeat_error(error, &message));
+            return turn
+                .fx
+                .reply(token, consumer_heartbeat::heartbeat_error(error, &message));
         }
         if let GroupRequest::ShareGroupHeartbeat(heartbeat) = &request
             && let Err((error, message)) = share_group::malformed(heartbeat)
         {
-            return turn.fx.reply(token, share_group::heartbeat_error(error, &message));
+            return turn
+                .fx
+                .reply(token, share_group::heartbeat_error(error, &message));
         }
         let refused = errors::unservable(&request, version, &self.shared.settings).or_else(|| {
             let partition = errors::group_of(&request).map(|group| self.partition_of(group));
@@ -309,16 +340,25 @@ impl GroupCoordinator {
         let refused = refused.or_else(|| {
             let group = errors::group_of(&request)?;
             let shard = self.shard(partition_for(group, self.offsets_partitions()))?;
-            shard.hard.share_group(group).and_then(|_| errors::for_share_group(&request))
+            shard
+                .hard
+                .share_group(group)
+                .and_then(|_| errors::for_share_group(&request))
         });
         if let Some(error) = refused {
-            return turn.fx.reply(token, responses::error_response(&request, version, error));
+            return turn
+                .fx
+                .reply(token, responses::error_response(&request, version, error));
         }
-        let partition =
-            partition_for(errors::group_of(&request).unwrap_or_default(), self.offsets_partitions());
+        let partition = partition_for(
+            errors::group_of(&request).unwrap_or_default(),
+            self.offsets_partitions(),
+        );
         match request {
             GroupRequest::OffsetFetch(request) => self.fetch_offsets(turn, token, version, request),
-            GroupRequest::DescribeGroups(request) => self.describe_groups(turn, token, version, request),
+            GroupRequest::DescribeGroups(request) => {
+                self.describe_groups(turn, token, version, request)
+            }
             GroupRequest::ListGroups(request) => self.list_groups(turn, token, request),
             GroupRequest::DeleteGroups(request) => self.delete_groups(turn, token, request),
             GroupRequest::JoinGroup(request) => self.on_shard(turn, partition, |shard, turn| {
@@ -328,7 +368,9 @@ impl GroupCoordinator {
                 shard.sync(turn, token, version, request);
             }),
             GroupRequest::Heartbeat(request) => {
-                self.on_shard(turn, partition, |shard, turn| shard.heartbeat(turn, token, request));
+                self.on_shard(turn, partition, |shard, turn| {
+                    shard.heartbeat(turn, token, request)
+                });
             }
             GroupRequest::LeaveGroup(request) => self.on_shard(turn, partition, |shard, turn| {
                 shard.leave(turn, token, version, request);
@@ -337,18 +379,26 @@ impl GroupCoordinator {
                 shard.commit_offsets(turn, token, version, request, None);
             }),
             GroupRequest::OffsetDelete(request) => {
-                self.on_shard(turn, partition, |shard, turn| shard.delete_offsets(turn, token, request));
+                self.on_shard(turn, partition, |shard, turn| {
+                    shard.delete_offsets(turn, token, request)
+                });
             }
-            GroupRequest::ConsumerGroupHeartbeat(request) => self.on_shard(turn, partition, |shard, turn| {
-                shard.consumer_heartbeat(turn, token, &client, request);
-            }),
+            GroupRequest::ConsumerGroupHeartbeat(request) => {
+                self.on_shard(turn, partition, |shard, turn| {
+                    shard.consumer_heartbeat(turn, token, &client, request);
+                })
+            }
             GroupRequest::ConsumerGroupDescribe(request) => {
                 self.describe_consumer_groups(turn, token, request);
             }
-            GroupRequest::ShareGroupHeartbeat(request) => self.on_shard(turn, partition, |shard, turn| {
-                shard.share_heartbeat(turn, token, &client, request);
-            }),
-            GroupRequest::ShareGroupDescribe(request) => self.describe_share_groups(turn, token, request),
+            GroupRequest::ShareGroupHeartbeat(request) => {
+                self.on_shard(turn, partition, |shard, turn| {
+                    shard.share_heartbeat(turn, token, &client, request);
+                })
+            }
+            GroupRequest::ShareGroupDescribe(request) => {
+                self.describe_share_groups(turn, token, request)
+            }
         }
     }
 
@@ -361,7 +411,9 @@ impl GroupCoordinator {
 
 impl Shared {
     fn config_of(&self, group: &str) -> &GroupConfig {
-        self.configured.get(group).unwrap_or(&self.settings.group_config)
+        self.configured
+            .get(group)
+            .unwrap_or(&self.settings.group_config)
     }
 
     /// Adds one group's part to an OffsetFetch response. The response is sent when it is complete.
@@ -372,7 +424,9 @@ impl Shared {
         slot: usize,
         group: OffsetFetchResponseGroup,
     ) {
-        let Some(Gather::Fetch { version, groups }) = self.gathers.get_mut(&token) else { return };
+        let Some(Gather::Fetch { version, groups }) = self.gathers.get_mut(&token) else {
+            return;
+        };
         let version = *version;
         if let Some(part) = groups.get_mut(slot) {
             *part = Some(group);
@@ -384,7 +438,9 @@ impl Shared {
         if let Some(Gather::Fetch { groups, .. }) = self.gathers.remove(&token) {
             let mut groups: Vec<OffsetFetchResponseGroup> = groups.into_iter().flatten().collect();
             if version >= offsets::BY_ID {
-                groups.iter_mut().for_each(|group| self.add_topic_ids(group));
+                groups
+                    .iter_mut()
+                    .for_each(|group| self.add_topic_ids(group));
             }
             fx.reply(token, responses::fetch_response(version, groups));
         }
@@ -398,7 +454,9 @@ impl Shared {
         slots: &[usize],
         error: Option<ErrorCode>,
     ) {
-        let Some(Gather::Delete { results, waiting }) = self.gathers.get_mut(&token) else { return };
+        let Some(Gather::Delete { results, waiting }) = self.gathers.get_mut(&token) else {
+            return;
+        };
         if let Some(error) = error {
             for slot in slots {
                 if let Some(result) = results.get_mut(*slot) {

@@ -14,19 +14,28 @@ use crate::partition_for;
 /// partitions, so this is only for requests of tabmq's own clients.
 pub fn drop_late_offers(groups: &GroupCoordinator, request: &mut OffsetCommitRequest) {
     let group = request.group_id.as_str();
-    let Some(shard) = groups.shard(partition_for(group, groups.offsets_partitions())) else { return };
+    let Some(shard) = groups.shard(partition_for(group, groups.offsets_partitions())) else {
+        return;
+    };
 
     for topic in &mut request.topics {
-        let name = groups.shared.name_of(TopicId(topic.topic_id)).unwrap_or_else(|| topic.name.clone());
+        let name = groups
+            .shared
+            .name_of(TopicId(topic.topic_id))
+            .unwrap_or_else(|| topic.name.clone());
         let name = TopicName::from(name.as_str());
-        let committed = shard.hard.offsets_of(group).and_then(|offsets| offsets.get(&name));
+        let committed = shard
+            .hard
+            .offsets_of(group)
+            .and_then(|offsets| offsets.get(&name));
         let has_offset = |index| {
             committed.is_some_and(|offsets| offsets.contains_key(&index))
                 || shard.hard.is_pending(group, &name, index)
         };
 
         topic.partitions.retain(|partition| {
-            partition.committed_metadata.is_some() || !has_offset(PartitionIndex(partition.partition_index))
+            partition.committed_metadata.is_some()
+                || !has_offset(PartitionIndex(partition.partition_index))
         });
     }
 }

@@ -28,14 +28,18 @@ use tabmq_protocol::messages::offset_commit_request::{
 use tabmq_protocol::messages::offset_delete_response::{
     OffsetDeleteResponsePartition, OffsetDeleteResponseTopic,
 };
-use tabmq_protocol::messages::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};
-use tabmq_protocol::messages::offset_fetch_response::{OffsetFetchResponseGroup, OffsetFetchResponseTopics};
+use tabmq_protocol::messages::offset_fetch_request::{
+    OffsetFetchRequestGroup, OffsetFetchRequestTopics,
+};
+use tabmq_protocol::messages::offset_fetch_response::{
+    OffsetFetchResponseGroup, OffsetFetchResponseTopics,
+};
 use tabmq_protocol::messages::txn_offset_commit_response::{
     TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
 };
 use tabmq_protocol::messages::{
-    OffsetCommitRequest, OffsetCommitResponse, OffsetDeleteRequest, OffsetDeleteResponse, OffsetFetchRequest,
-    OffsetFetchResponse, TxnOffsetCommitRequest, TxnOffsetCommitResponse,
+    OffsetCommitRequest, OffsetCommitResponse, OffsetDeleteRequest, OffsetDeleteResponse,
+    OffsetFetchRequest, OffsetFetchResponse, TxnOffsetCommitRequest, TxnOffsetCommitResponse,
 };
 use tabmq_protocol::{ErrorCode, GroupRequest, Refuse, Response, messages};
 
@@ -67,7 +71,10 @@ impl Shard {
     ) {
         if version >= BY_ID {
             for topic in &mut request.topics {
-                topic.name = turn.shared.name_of(TopicId(topic.topic_id)).unwrap_or_default();
+                topic.name = turn
+                    .shared
+                    .name_of(TopicId(topic.topic_id))
+                    .unwrap_or_default();
             }
         }
         let name = request.group_id.to_string();
@@ -81,7 +88,10 @@ impl Shard {
             for topic in &mut response.topics {
                 let name = TopicName::from(topic.name.as_str());
                 for partition in &mut topic.partitions {
-                    if let Some(unknown) = turn.shared.unknown(version, &name, partition.partition_index) {
+                    if let Some(unknown) =
+                        turn.shared
+                            .unknown(version, &name, partition.partition_index)
+                    {
                         partition.error_code = unknown.code();
                     }
                 }
@@ -116,7 +126,11 @@ impl Shard {
                         metadata: metadata.to_owned(),
                         commit_timestamp: turn.date().as_timestamp(),
                         expire_timestamp,
-                        topic_id: turn.shared.topics.as_ref().and_then(|all| Some(all.get(&topic_name)?.id)),
+                        topic_id: turn
+                            .shared
+                            .topics
+                            .as_ref()
+                            .and_then(|all| Some(all.get(&topic_name)?.id)),
                     }),
                 });
             }
@@ -150,7 +164,8 @@ impl Shard {
         request: OffsetDeleteRequest,
     ) {
         let name = request.group_id.to_string();
-        let refuse = |error: ErrorCode| OffsetDeleteResponse::default().with_error_code(error.code());
+        let refuse =
+            |error: ErrorCode| OffsetDeleteResponse::default().with_error_code(error.code());
         let subscribed = match (self.groups.get(&name), self.hard.consumer_group(&name)) {
             (None, None) => return turn.reply(token, refuse(ErrorCode::GroupIdNotFound)),
             (Some(group), _) if group.state() == State::Empty => Default::default(),
@@ -164,7 +179,10 @@ impl Shard {
         let mut topics = Vec::new();
         for topic in request.topics {
             let of = TopicName::from(topic.name.as_str());
-            let known = self.hard.offsets_of(&name).and_then(|topics| topics.get(&of));
+            let known = self
+                .hard
+                .offsets_of(&name)
+                .and_then(|topics| topics.get(&of));
             let mut results = Vec::new();
             for asked in &topic.partitions {
                 let index = PartitionIndex(asked.partition_index);
@@ -182,7 +200,11 @@ impl Shard {
                     records.push(tombstone(&name, &of, index));
                 }
             }
-            topics.push(OffsetDeleteResponseTopic::default().with_name(topic.name).with_partitions(results));
+            topics.push(
+                OffsetDeleteResponseTopic::default()
+                    .with_name(topic.name)
+                    .with_partitions(results),
+            );
         }
         let response = OffsetDeleteResponse::default().with_topics(topics);
         if !records.is_empty() {
@@ -215,7 +237,9 @@ impl Shard {
             }
             return match (generation, version) {
                 (..0, _) => Ok(()),
-                (_, 9..) if self.deleted.contains(&request.group_id) => Err(ErrorCode::UnknownMemberId),
+                (_, 9..) if self.deleted.contains(&request.group_id) => {
+                    Err(ErrorCode::UnknownMemberId)
+                }
                 (_, 9..) => Err(ErrorCode::GroupIdNotFound),
                 _ => Err(ErrorCode::IllegalGeneration),
             };
@@ -226,7 +250,11 @@ impl Shard {
         let id = request.member_id.as_str();
         if generation < 0 && id.is_empty() && request.group_instance_id.is_none() {
             // The request is from a simple consumer, and the group has members. Older producers name no member.
-            return if in_transaction { Ok(()) } else { Err(ErrorCode::UnknownMemberId) };
+            return if in_transaction {
+                Ok(())
+            } else {
+                Err(ErrorCode::UnknownMemberId)
+            };
         }
         group.validate_member(id, request.group_instance_id.as_deref())?;
         if generation != group.generation.0 {
@@ -247,7 +275,9 @@ impl Shard {
         if self.hard.share_group(&request.group_id).is_some() {
             return Err(ErrorCode::GroupIdNotFound);
         }
-        let Some(group) = self.hard.consumer_group(&request.group_id) else { return Ok(()) };
+        let Some(group) = self.hard.consumer_group(&request.group_id) else {
+            return Ok(());
+        };
         let id = match &request.member_id {
             None if request.member_epoch < 0 => return Ok(()),
             id => id.as_deref().unwrap_or_default(),
@@ -273,22 +303,34 @@ impl Shard {
         }
         let offsets = self.hard.offsets_of(&request.group_id);
         let mut topics: Vec<OffsetFetchResponseTopics> = match &request.topics {
-            Some(topics) => topics.iter().map(|topic| fetch_topic(shared, version, offsets, topic)).collect(),
-            None => offsets.into_iter().flatten().filter_map(|topic| all_of_topic(shared, topic)).collect(),
+            Some(topics) => topics
+                .iter()
+                .map(|topic| fetch_topic(shared, version, offsets, topic))
+                .collect(),
+            None => offsets
+                .into_iter()
+                .flatten()
+                .filter_map(|topic| all_of_topic(shared, topic))
+                .collect(),
         };
         if stable && self.hard.has_pending(&request.group_id) {
             for topic in &mut topics {
                 let name = TopicName::from(topic.name.as_str());
                 for partition in &mut topic.partitions {
                     let index = partition.partition_index;
-                    if self.hard.is_pending(&request.group_id, &name, PartitionIndex(index)) {
+                    if self
+                        .hard
+                        .is_pending(&request.group_id, &name, PartitionIndex(index))
+                    {
                         let unstable = ErrorCode::UnstableOffsetCommit.code();
                         *partition = fetch_partition(index, None).with_error_code(unstable);
                     }
                 }
             }
         }
-        OffsetFetchResponseGroup::default().with_group_id(request.group_id.clone()).with_topics(topics)
+        OffsetFetchResponseGroup::default()
+            .with_group_id(request.group_id.clone())
+            .with_topics(topics)
     }
 }
 
@@ -301,7 +343,10 @@ fn member_may_commit(
     request: &OffsetCommitRequest,
     in_transaction: bool,
 ) -> Result<(), ErrorCode> {
-    let (id, epoch) = (request.member_id.as_str(), request.generation_id_or_member_epoch);
+    let (id, epoch) = (
+        request.member_id.as_str(),
+        request.generation_id_or_member_epoch,
+    );
     let is_anonymous = epoch < 0 && id.is_empty() && request.group_instance_id.is_none();
     if (epoch < 0 && group.members().is_empty()) || (in_transaction && is_anonymous) {
         return Ok(());
@@ -312,15 +357,28 @@ fn member_may_commit(
     }
     let current = group.current(id);
     let since = |topic: &OffsetCommitRequestTopic, partition: i32| {
-        let topic_id = shared.topics.as_ref()?.get(&TopicName::from(topic.name.as_str()))?.id;
-        let place = LogId { topic_id, partition: PartitionIndex(partition) };
-        current.assigned.get(&place).or_else(|| current.revoking.get(&place)).copied()
+        let topic_id = shared
+            .topics
+            .as_ref()?
+            .get(&TopicName::from(topic.name.as_str()))?
+            .id;
+        let place = LogId {
+            topic_id,
+            partition: PartitionIndex(partition),
+        };
+        current
+            .assigned
+            .get(&place)
+            .or_else(|| current.revoking.get(&place))
+            .copied()
     };
     let is_current = epoch == current.epoch
         || (epoch < current.epoch
             && request.topics.iter().all(|topic| {
                 let mut partitions = topic.partitions.iter();
-                partitions.all(|one| since(topic, one.partition_index).is_some_and(|since| epoch >= since))
+                partitions.all(|one| {
+                    since(topic, one.partition_index).is_some_and(|since| epoch >= since)
+                })
             }));
     match member.classic {
         _ if is_current => Ok(()),
@@ -349,12 +407,16 @@ impl Shared {
     /// False for an offset of a deleted topic. It has no tombstone if the group had no coordinator at that time, if the write
     /// failed, or if the offset was in an open transaction.
     pub(super) fn applies(&self, offset: &OffsetValue) -> bool {
-        offset.topic_id.is_none_or(|id| self.topic_names.contains_key(&id))
+        offset
+            .topic_id
+            .is_none_or(|id| self.topic_names.contains_key(&id))
     }
 
     /// The name of a topic; `None` if it does not exist.
     pub(super) fn name_of(&self, id: TopicId) -> Option<messages::TopicName> {
-        self.topic_names.get(&id).map(|name| wire(name.as_str()).into())
+        self.topic_names
+            .get(&id)
+            .map(|name| wire(name.as_str()).into())
     }
 
     /// Gives the topics in a response to OffsetFetch their ids. A response to a request for all topics lacks them. Leaves out
@@ -362,8 +424,10 @@ impl Shared {
     pub(super) fn add_topic_ids(&self, group: &mut OffsetFetchResponseGroup) {
         group.topics.retain_mut(|topic| {
             if topic.topic_id.is_nil() && !topic.name.is_empty() {
-                let known =
-                    self.topics.as_ref().and_then(|all| all.get(&TopicName::from(topic.name.as_str())));
+                let known = self
+                    .topics
+                    .as_ref()
+                    .and_then(|all| all.get(&TopicName::from(topic.name.as_str())));
                 topic.topic_id = known.map(|known| known.id.0).unwrap_or_default();
                 return known.is_some();
             }
@@ -429,7 +493,11 @@ impl GroupCoordinator {
     ) {
         let (token, version) = (call.token, call.version);
         let commit = GroupRequest::from(as_commit(&request));
-        let like = if version >= TXN_BY_ID { BY_ID } else { LIKE_COMMIT_VERSION };
+        let like = if version >= TXN_BY_ID {
+            BY_ID
+        } else {
+            LIKE_COMMIT_VERSION
+        };
         let refused = unservable(&commit, like, &self.shared.settings);
         let partition = refused.map_or_else(|| self.partition_of(&request.group_id), Err);
         match (partition, commit) {
@@ -458,11 +526,16 @@ impl GroupCoordinator {
             return turn.fx.reply(token, OffsetFetchResponse::default());
         }
         let groups = vec![None; requests.len()];
-        self.shared.gathers.insert(token, Gather::Fetch { version, groups });
+        self.shared
+            .gathers
+            .insert(token, Gather::Fetch { version, groups });
         for (slot, mut request) in requests.into_iter().enumerate() {
             if version >= BY_ID {
                 for topic in request.topics.iter_mut().flatten() {
-                    topic.name = self.shared.name_of(TopicId(topic.topic_id)).unwrap_or_default();
+                    topic.name = self
+                        .shared
+                        .name_of(TopicId(topic.topic_id))
+                        .unwrap_or_default();
                 }
             }
             let partition = match self.partition_of(&request.group_id) {
@@ -481,9 +554,9 @@ impl GroupCoordinator {
                     };
                     turn.shared.gathered_fetch(turn.fx, token, slot, part);
                 });
-            } else if let Some(part) =
-                self.read(partition, |shard, shared| shard.fetch(shared, version, &request, false))
-            {
+            } else if let Some(part) = self.read(partition, |shard, shared| {
+                shard.fetch(shared, version, &request, false)
+            }) {
                 self.shared.gathered_fetch(turn.fx, token, slot, part);
             }
         }
@@ -503,7 +576,11 @@ fn fetch_groups(version: i16, request: OffsetFetchRequest) -> Vec<OffsetFetchReq
         });
         topics.collect()
     });
-    vec![OffsetFetchRequestGroup::default().with_group_id(request.group_id).with_topics(topics)]
+    vec![
+        OffsetFetchRequestGroup::default()
+            .with_group_id(request.group_id)
+            .with_topics(topics),
+    ]
 }
 
 fn fetch_topic(
@@ -516,7 +593,8 @@ fn fetch_topic(
     let unknown = (version >= BY_ID && topic.name.is_empty()).then_some(ErrorCode::UnknownTopicId);
     let partitions = topic.partition_indexes.iter().map(|index| {
         let value = known.and_then(|partitions| partitions.get(&PartitionIndex(*index)));
-        fetch_partition(*index, value.filter(|value| shared.applies(value))).with_error_code(code_of(unknown))
+        fetch_partition(*index, value.filter(|value| shared.applies(value)))
+            .with_error_code(code_of(unknown))
     });
     OffsetFetchResponseTopics::default()
         .with_name(topic.name.clone())
@@ -531,6 +609,10 @@ fn all_of_topic(
     let partitions = partitions.iter().filter(|(_, value)| shared.applies(value));
     let topic = OffsetFetchResponseTopics::default()
         .with_name(wire(topic.as_str()).into())
-        .with_partitions(partitions.map(|(index, value)| fetch_partition(index.0, Some(value))).collect());
+        .with_partitions(
+            partitions
+                .map(|(index, value)| fetch_partition(index.0, Some(value)))
+                .collect(),
+        );
     (!topic.partitions.is_empty()).then_some(topic)
 }

@@ -42,7 +42,11 @@ pub struct GroupDates {
 impl GroupDates {
     /// For a group whose first member comes at this date.
     pub fn new(date: u64) -> Self {
-        Self { first_join_at: date, changed_at: date, first_offset_fetch_at: None }
+        Self {
+            first_join_at: date,
+            changed_at: date,
+            first_offset_fetch_at: None,
+        }
     }
 }
 
@@ -91,25 +95,40 @@ pub fn group_progress(
     }
 
     // A commit that is still being written may be undone.
-    groups
-        .read(partition, |shard, shared| all.iter_mut().for_each(|group| add_commits(group, shard, shared)));
+    groups.read(partition, |shard, shared| {
+        all.iter_mut()
+            .for_each(|group| add_commits(group, shard, shared))
+    });
     Some(all)
 }
 
 fn classic(group: &ClassicGroup) -> GroupProgress {
     let mut members = Vec::new();
     for member in group.members() {
-        let protocol = member.protocols.first().filter(|_| group.is_consumer_group());
-        let topics = protocol.and_then(|it| decode_subscription(&it.metadata)).unwrap_or_default();
+        let protocol = member
+            .protocols
+            .first()
+            .filter(|_| group.is_consumer_group());
+        let topics = protocol
+            .and_then(|it| decode_subscription(&it.metadata))
+            .unwrap_or_default();
         let assignment = protocol.and_then(|_| decode_assignment(&member.assignment));
 
         let mut assigned = Vec::new();
         for (topic, partitions) in assignment.iter().flatten() {
-            assigned
-                .extend(partitions.iter().map(|&partition| Partition { topic: topic.clone(), partition }));
+            assigned.extend(partitions.iter().map(|&partition| Partition {
+                topic: topic.clone(),
+                partition,
+            }));
         }
         let client_id = member.client_id.clone();
-        members.push(Member { id: member.id.clone(), client_id, topics, assigned, pattern: None });
+        members.push(Member {
+            id: member.id.clone(),
+            client_id,
+            topics,
+            assigned,
+            pattern: None,
+        });
     }
 
     let is_settled = matches!(group.state(), State::Stable | State::Empty);
@@ -136,7 +155,10 @@ fn modern(name: &str, group: &ConsumerGroup, shared: &Shared) -> GroupProgress {
 
         let assigned = current.assigned.keys().filter_map(|log| {
             let topic = shared.topic_names.get(&log.topic_id)?.clone();
-            Some(Partition { topic, partition: log.partition.0 })
+            Some(Partition {
+                topic,
+                partition: log.partition.0,
+            })
         });
         progress.members.push(Member {
             id: id.clone(),

@@ -41,13 +41,16 @@ impl ClassicGroup {
     pub(super) fn rebalance_or_complete_join(&mut self, turn: &mut ShardTurn<'_>, reason: Coded) {
         match self.state() {
             State::PreparingRebalance => self.complete_join_if_all_joined(turn),
-            State::Empty | State::CompletingRebalance | State::Stable => self.prepare_rebalance(turn, reason),
+            State::Empty | State::CompletingRebalance | State::Stable => {
+                self.prepare_rebalance(turn, reason)
+            }
         }
     }
 
     /// Completes the join phase if all members have joined. The initial delay always runs to its end.
     pub(super) fn complete_join_if_all_joined(&mut self, turn: &mut ShardTurn<'_>) {
-        let waiting = self.state() == State::PreparingRebalance && self.previous != Some(State::Empty);
+        let waiting =
+            self.state() == State::PreparingRebalance && self.previous != Some(State::Empty);
         if waiting && self.all_joined() {
             self.complete_join(turn);
         }
@@ -66,7 +69,10 @@ impl ClassicGroup {
         let timeout = self.rebalance_timeout();
         if initial {
             let delay = turn.shared.settings.initial_rebalance_delay;
-            self.initial_delay = Some(InitialDelay { delay, remaining: timeout.saturating_sub(delay) });
+            self.initial_delay = Some(InitialDelay {
+                delay,
+                remaining: timeout.saturating_sub(delay),
+            });
             self.set_join_timer(turn, delay);
         } else if self.all_joined() {
             self.complete_join(turn);
@@ -82,11 +88,16 @@ impl ClassicGroup {
             return;
         }
         match self.initial_delay {
-            Some(InitialDelay { delay, remaining }) if self.new_member_added && !remaining.is_zero() => {
+            Some(InitialDelay { delay, remaining })
+                if self.new_member_added && !remaining.is_zero() =>
+            {
                 self.new_member_added = false;
                 let next = turn.shared.settings.initial_rebalance_delay.min(remaining);
                 let remaining = remaining.saturating_sub(delay);
-                self.initial_delay = Some(InitialDelay { delay: next, remaining });
+                self.initial_delay = Some(InitialDelay {
+                    delay: next,
+                    remaining,
+                });
                 self.set_join_timer(turn, next);
             }
             _ => self.complete_join(turn),
@@ -98,7 +109,11 @@ impl ClassicGroup {
         turn.cancel_timer(&self.join_timer());
         self.initial_delay = None;
         let late = |member: &&Member| member.awaiting_join.is_none() && !member.is_static();
-        let late: Vec<String> = self.members().filter(late).map(|member| member.id.clone()).collect();
+        let late: Vec<String> = self
+            .members()
+            .filter(late)
+            .map(|member| member.id.clone())
+            .collect();
         for member in &late {
             self.remove(member);
             self.cancel_session(turn, member);
@@ -112,7 +127,11 @@ impl ClassicGroup {
         self.protocol = self.select_protocol();
         self.pending_sync.clear();
         if self.size() == 0 {
-            self.transition(turn, State::Empty, coded!("nobodyLeft", "no member is left"));
+            self.transition(
+                turn,
+                State::Empty,
+                coded!("nobodyLeft", "no member is left"),
+            );
             let record = self.record(&Default::default());
             turn.write(vec![record]);
         } else {
@@ -181,7 +200,10 @@ impl ClassicGroup {
             self.remove(member);
             self.cancel_session(turn, member);
         }
-        let text = format!("{} did not fetch the assignment in time", members_in_words(late.len()));
+        let text = format!(
+            "{} did not fetch the assignment in time",
+            members_in_words(late.len())
+        );
         let reason = coded!("notFetched", &text, count = late.len());
         self.prepare_rebalance(turn, reason);
     }
@@ -191,7 +213,9 @@ impl ClassicGroup {
             self.remove(id);
             return self.complete_join_if_last_was_waited_for(turn);
         }
-        let Some(member) = self.member_mut(id) else { return };
+        let Some(member) = self.member_mut(id) else {
+            return;
+        };
         // A waiting request shows that the client is alive, except for a new member: its client may be gone.
         let waits = member.awaiting_join.is_some() || member.awaiting_sync.is_some();
         if waits && !member.is_new {
@@ -208,7 +232,9 @@ impl ClassicGroup {
         };
         self.remove_waiting(turn, id);
         match self.state() {
-            State::Stable | State::CompletingRebalance => self.rebalance_or_complete_join(turn, reason),
+            State::Stable | State::CompletingRebalance => {
+                self.rebalance_or_complete_join(turn, reason)
+            }
             State::PreparingRebalance => self.complete_join_if_last_was_waited_for(turn),
             State::Empty => {}
         }
@@ -223,7 +249,9 @@ impl ClassicGroup {
     /// Removes a member, and answers its waiting requests with an error that makes its client join again.
     pub(super) fn remove_waiting(&mut self, turn: &mut ShardTurn<'_>, id: &str) {
         self.cancel_session(turn, id);
-        let Some(member) = self.remove(id) else { return };
+        let Some(member) = self.remove(id) else {
+            return;
+        };
         let error = ErrorCode::UnknownMemberId;
         if let Some(waiter) = member.awaiting_join {
             turn.reply(waiter.token, join_error("", waiter.version, error));
@@ -238,11 +266,15 @@ impl ClassicGroup {
     }
 
     fn join_timer(&self) -> Timer {
-        Timer::Join { group: self.id().to_owned() }
+        Timer::Join {
+            group: self.id().to_owned(),
+        }
     }
 
     pub(super) fn sync_timer(&self) -> Timer {
-        Timer::Sync { group: self.id().to_owned() }
+        Timer::Sync {
+            group: self.id().to_owned(),
+        }
     }
 }
 

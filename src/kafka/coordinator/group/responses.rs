@@ -70,9 +70,14 @@ pub(super) fn leave_result(identity: &MemberIdentity, error: Option<ErrorCode>) 
 }
 
 /// Adapts a LeaveGroup response to its version. Before 3 there is one member, and its error is that of the response.
-pub(super) fn for_leave_version(mut response: LeaveGroupResponse, version: i16) -> LeaveGroupResponse {
+pub(super) fn for_leave_version(
+    mut response: LeaveGroupResponse,
+    version: i16,
+) -> LeaveGroupResponse {
     if version < 3 {
-        let first = std::mem::take(&mut response.members).first().map_or(0, |member| member.error_code);
+        let first = std::mem::take(&mut response.members)
+            .first()
+            .map_or(0, |member| member.error_code);
         if response.error_code == 0 {
             response.error_code = first;
         }
@@ -91,15 +96,25 @@ pub(super) fn accepted(topics: Vec<OffsetCommitRequestTopic>) -> OffsetCommitRes
 }
 
 /// An OffsetCommit response that refuses every partition.
-pub(super) fn commit_error(mut response: OffsetCommitResponse, error: ErrorCode) -> OffsetCommitResponse {
-    for partition in response.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
+pub(super) fn commit_error(
+    mut response: OffsetCommitResponse,
+    error: ErrorCode,
+) -> OffsetCommitResponse {
+    for partition in response
+        .topics
+        .iter_mut()
+        .flat_map(|topic| &mut topic.partitions)
+    {
         partition.error_code = error.code();
     }
     response
 }
 
 /// One partition's part of an OffsetCommit response.
-pub(super) fn commit_result(partition: i32, error: Option<ErrorCode>) -> OffsetCommitResponsePartition {
+pub(super) fn commit_result(
+    partition: i32,
+    error: Option<ErrorCode>,
+) -> OffsetCommitResponsePartition {
     OffsetCommitResponsePartition::default()
         .with_partition_index(partition)
         .with_error_code(error.map_or(0, |error| error.code()))
@@ -111,7 +126,10 @@ pub(super) fn commit_topic(
     id: Uuid,
     partitions: Vec<OffsetCommitResponsePartition>,
 ) -> OffsetCommitResponseTopic {
-    OffsetCommitResponseTopic::default().with_name(name).with_topic_id(id).with_partitions(partitions)
+    OffsetCommitResponseTopic::default()
+        .with_name(name)
+        .with_topic_id(id)
+        .with_partitions(partitions)
 }
 
 /// One group's part of an OffsetFetch response, with an error. In version 1 only the partitions have an error code.
@@ -154,7 +172,10 @@ pub(super) fn deleted(group: &GroupId, error: Option<ErrorCode>) -> DeletableGro
 }
 
 /// An OffsetFetch response in the form of its version.
-pub(super) fn fetch_response(version: i16, groups: Vec<OffsetFetchResponseGroup>) -> OffsetFetchResponse {
+pub(super) fn fetch_response(
+    version: i16,
+    groups: Vec<OffsetFetchResponseGroup>,
+) -> OffsetFetchResponse {
     let mut response = OffsetFetchResponse::default();
     if version >= 8 {
         return response.with_groups(groups);
@@ -175,11 +196,16 @@ fn older_topic(topic: OffsetFetchResponseTopics) -> OffsetFetchResponseTopic {
             .with_metadata(partition.metadata)
             .with_error_code(partition.error_code)
     });
-    OffsetFetchResponseTopic::default().with_name(topic.name).with_partitions(partitions.collect())
+    OffsetFetchResponseTopic::default()
+        .with_name(topic.name)
+        .with_partitions(partitions.collect())
 }
 
 /// One partition's part of an OffsetFetch response. The offset is -1 if there is none.
-pub(super) fn fetch_partition(index: i32, value: Option<&OffsetValue>) -> OffsetFetchResponsePartitions {
+pub(super) fn fetch_partition(
+    index: i32,
+    value: Option<&OffsetValue>,
+) -> OffsetFetchResponsePartitions {
     let epoch = value.and_then(|value| value.leader_epoch);
     OffsetFetchResponsePartitions::default()
         .with_partition_index(index)

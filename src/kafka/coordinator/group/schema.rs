@@ -20,7 +20,9 @@
 use bytes::Bytes;
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::types::{Generation, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicName};
+use tabmq_base::types::{
+    Generation, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicName,
+};
 use tabmq_protocol::messages::consumer_group_current_member_assignment_value::TopicPartitions;
 use tabmq_protocol::messages::consumer_group_member_metadata_value::{
     ClassicMemberMetadata, ClassicProtocol,
@@ -29,17 +31,18 @@ use tabmq_protocol::messages::consumer_group_target_assignment_member_value::Top
 use tabmq_protocol::messages::group_metadata_value::MemberMetadata;
 use tabmq_protocol::messages::share_group_current_member_assignment_value as share_current;
 use tabmq_protocol::messages::{
-    ConsumerGroupCurrentMemberAssignmentValue, ConsumerGroupMemberMetadataValue, ConsumerGroupMetadataValue,
-    ConsumerGroupRegularExpressionValue, ConsumerGroupTargetAssignmentMemberValue,
-    ConsumerGroupTargetAssignmentMetadataValue, GroupKey, GroupMetadataValue, GroupPartKey, OffsetCommitKey,
-    OffsetCommitValue, ShareGroupCurrentMemberAssignmentValue, ShareGroupMemberMetadataValue,
-    ShareGroupMetadataValue, ShareGroupStatePartitionMetadataValue,
+    ConsumerGroupCurrentMemberAssignmentValue, ConsumerGroupMemberMetadataValue,
+    ConsumerGroupMetadataValue, ConsumerGroupRegularExpressionValue,
+    ConsumerGroupTargetAssignmentMemberValue, ConsumerGroupTargetAssignmentMetadataValue, GroupKey,
+    GroupMetadataValue, GroupPartKey, OffsetCommitKey, OffsetCommitValue,
+    ShareGroupCurrentMemberAssignmentValue, ShareGroupMemberMetadataValue, ShareGroupMetadataValue,
+    ShareGroupStatePartitionMetadataValue,
 };
 use tabmq_protocol::{StrBytes, decode_numbered, encode_numbered};
 
 use super::consumer_group::{
-    ClassicClient, ConsumerGroup, Current, Epoch, GroupChange, GroupKind, MemberState, Owned, Pattern,
-    Subscriber, Target, TargetEpoch, by_topic, places,
+    ClassicClient, ConsumerGroup, Current, Epoch, GroupChange, GroupKind, MemberState, Owned,
+    Pattern, Subscriber, Target, TargetEpoch, by_topic, places,
 };
 
 /// A record of `__consumer_offsets`.
@@ -76,12 +79,21 @@ pub enum GroupRecord {
 
 /// A record that deletes an offset.
 pub(super) fn tombstone(group: &str, topic: &TopicName, partition: PartitionIndex) -> GroupRecord {
-    GroupRecord::Offset { group: group.to_owned(), topic: topic.clone(), partition, value: None }
+    GroupRecord::Offset {
+        group: group.to_owned(),
+        topic: topic.clone(),
+        partition,
+        value: None,
+    }
 }
 
 /// The records that delete a consumer group or share group.
 pub(super) fn deletion(name: &str, group: &ConsumerGroup) -> Vec<GroupRecord> {
-    let record = |change| GroupRecord::Consumer { group: name.to_owned(), kind: group.kind(), change };
+    let record = |change| GroupRecord::Consumer {
+        group: name.to_owned(),
+        kind: group.kind(),
+        change,
+    };
     group.deletion().into_iter().map(record).collect()
 }
 
@@ -153,15 +165,26 @@ impl GroupRecord {
     /// The key and the value; `None` for a tombstone.
     pub fn encode(&self) -> (Bytes, Option<Bytes>) {
         match self {
-            GroupRecord::Offset { group, topic, partition, value } => {
+            GroupRecord::Offset {
+                group,
+                topic,
+                partition,
+                value,
+            } => {
                 let key = OffsetCommitKey::default()
                     .with_group(text(group))
                     .with_topic(text(topic.as_str()))
                     .with_partition(partition.0);
                 (encode_numbered(1, key), value.as_ref().map(encode_offset))
             }
-            GroupRecord::Group { group, value } => (group_key(2, group), value.as_ref().map(encode_group)),
-            GroupRecord::Consumer { group, kind, change } => encode_change(group, *kind, change),
+            GroupRecord::Group { group, value } => {
+                (group_key(2, group), value.as_ref().map(encode_group))
+            }
+            GroupRecord::Consumer {
+                group,
+                kind,
+                change,
+            } => encode_change(group, *kind, change),
         }
     }
 
@@ -188,13 +211,19 @@ impl GroupRecord {
             3 | 6 | 11 | 12 | 15 => {
                 let key: GroupKey = decode_numbered(key.clone(), kind)?;
                 let change = match kind {
-                    3 => GroupChange::Epoch(read(value, 0, |value: ConsumerGroupMetadataValue| Epoch {
-                        epoch: value.epoch,
-                        topics_hash: value.metadata_hash,
-                    })?),
-                    11 => GroupChange::Epoch(read(value, 0, |value: ShareGroupMetadataValue| Epoch {
-                        epoch: value.epoch,
-                        topics_hash: value.metadata_hash,
+                    3 => {
+                        GroupChange::Epoch(read(value, 0, |value: ConsumerGroupMetadataValue| {
+                            Epoch {
+                                epoch: value.epoch,
+                                topics_hash: value.metadata_hash,
+                            }
+                        })?)
+                    }
+                    11 => GroupChange::Epoch(read(value, 0, |value: ShareGroupMetadataValue| {
+                        Epoch {
+                            epoch: value.epoch,
+                            topics_hash: value.metadata_hash,
+                        }
                     })?),
                     15 => GroupChange::FirstPartitions(read(
                         value,
@@ -210,7 +239,11 @@ impl GroupRecord {
                         },
                     )?),
                 };
-                Some(GroupRecord::Consumer { group: key.group.to_string(), kind: kind_of(kind), change })
+                Some(GroupRecord::Consumer {
+                    group: key.group.to_string(),
+                    kind: kind_of(kind),
+                    change,
+                })
             }
             5 | 7 | 8 | 10 | 13 | 14 | 16 => {
                 let key: GroupPartKey = decode_numbered(key.clone(), kind)?;
@@ -223,7 +256,11 @@ impl GroupRecord {
                     8 => GroupChange::Current(part, read(value, 0, decode_current)?),
                     _ => GroupChange::Pattern(part, read(value, 0, decode_pattern)?),
                 };
-                Some(GroupRecord::Consumer { group: key.group.to_string(), kind: kind_of(kind), change })
+                Some(GroupRecord::Consumer {
+                    group: key.group.to_string(),
+                    kind: kind_of(kind),
+                    change,
+                })
             }
             _ => None,
         }
@@ -232,7 +269,11 @@ impl GroupRecord {
 
 /// The kind of group that a record type is for.
 fn kind_of(record_type: i16) -> GroupKind {
-    if matches!(record_type, 10..=15) { GroupKind::Share } else { GroupKind::Consumer }
+    if matches!(record_type, 10..=15) {
+        GroupKind::Share
+    } else {
+        GroupKind::Consumer
+    }
 }
 
 fn text(text: &str) -> StrBytes {
@@ -256,13 +297,23 @@ fn group_key(kind: i16, group: &str) -> Bytes {
 }
 
 fn encode_offset(value: &OffsetValue) -> Bytes {
-    let version = if value.expire_timestamp.is_some() { 1 } else { 4 };
+    let version = if value.expire_timestamp.is_some() {
+        1
+    } else {
+        4
+    };
     let message = OffsetCommitValue::default()
         .with_offset(value.offset.0)
         .with_leader_epoch(value.leader_epoch.map_or(-1, |epoch| epoch.0))
         .with_metadata(text(&value.metadata))
         .with_commit_timestamp(value.commit_timestamp)
-        .with_topic_id(value.topic_id.filter(|_| version == 4).map(|id| id.0).unwrap_or_default())
+        .with_topic_id(
+            value
+                .topic_id
+                .filter(|_| version == 4)
+                .map(|id| id.0)
+                .unwrap_or_default(),
+        )
         .with_expire_timestamp(value.expire_timestamp.unwrap_or(-1));
     encode_numbered(version, message)
 }
@@ -327,7 +378,12 @@ fn owned(text: Option<StrBytes>) -> Option<String> {
 
 fn encode_change(group: &str, kind: GroupKind, change: &GroupChange) -> (Bytes, Option<Bytes>) {
     let part = |kind, part: &str| {
-        encode_numbered(kind, GroupPartKey::default().with_group(text(group)).with_part(text(part)))
+        encode_numbered(
+            kind,
+            GroupPartKey::default()
+                .with_group(text(group))
+                .with_part(text(part)),
+        )
     };
     let shares = kind == GroupKind::Share;
     match change {
@@ -338,9 +394,10 @@ fn encode_change(group: &str, kind: GroupKind, change: &GroupChange) -> (Bytes, 
             });
             (group_key(11, group), value)
         }
-        GroupChange::Subscriber(member, value) if shares => {
-            (part(10, member), value.as_ref().map(encode_share_subscriber))
-        }
+        GroupChange::Subscriber(member, value) if shares => (
+            part(10, member),
+            value.as_ref().map(encode_share_subscriber),
+        ),
         GroupChange::Current(member, value) if shares => {
             (part(14, member), value.as_ref().map(encode_share_current))
         }
@@ -360,16 +417,22 @@ fn encode_change(group: &str, kind: GroupKind, change: &GroupChange) -> (Bytes, 
             });
             (group_key(if shares { 12 } else { 6 }, group), value)
         }
-        GroupChange::Subscriber(member, value) => (part(5, member), value.as_ref().map(encode_subscriber)),
-        GroupChange::Target(member, value) => {
-            (part(if shares { 13 } else { 7 }, member), value.as_ref().map(encode_target))
+        GroupChange::Subscriber(member, value) => {
+            (part(5, member), value.as_ref().map(encode_subscriber))
         }
-        GroupChange::Current(member, value) => (part(8, member), value.as_ref().map(encode_current)),
+        GroupChange::Target(member, value) => (
+            part(if shares { 13 } else { 7 }, member),
+            value.as_ref().map(encode_target),
+        ),
+        GroupChange::Current(member, value) => {
+            (part(8, member), value.as_ref().map(encode_current))
+        }
         GroupChange::FirstPartitions(value) => {
             let value = value.clone().map(|topics| {
                 encode_numbered(
                     0,
-                    ShareGroupStatePartitionMetadataValue::default().with_initialized_topics(topics),
+                    ShareGroupStatePartitionMetadataValue::default()
+                        .with_initialized_topics(topics),
                 )
             });
             (group_key(15, group), value)
@@ -377,7 +440,13 @@ fn encode_change(group: &str, kind: GroupKind, change: &GroupChange) -> (Bytes, 
         GroupChange::Pattern(pattern, value) => {
             let value = value.as_ref().map(|value| {
                 let message = ConsumerGroupRegularExpressionValue::default()
-                    .with_topics(value.topics.iter().map(|topic| text(topic.as_str())).collect())
+                    .with_topics(
+                        value
+                            .topics
+                            .iter()
+                            .map(|topic| text(topic.as_str()))
+                            .collect(),
+                    )
                     .with_timestamp(value.resolved_at);
                 encode_numbered(0, message)
             });
@@ -389,7 +458,9 @@ fn encode_change(group: &str, kind: GroupKind, change: &GroupChange) -> (Bytes, 
 fn encode_subscriber(value: &Subscriber) -> Bytes {
     let classic = value.classic.as_ref().map(|classic| {
         let protocols = classic.protocols.iter().map(|(name, metadata)| {
-            ClassicProtocol::default().with_name(text(name)).with_metadata(metadata.clone())
+            ClassicProtocol::default()
+                .with_name(text(name))
+                .with_metadata(metadata.clone())
         });
         ClassicMemberMetadata::default()
             .with_session_timeout_ms(classic.session_timeout_ms)
@@ -400,7 +471,13 @@ fn encode_subscriber(value: &Subscriber) -> Bytes {
         .with_rack_id(value.rack.as_deref().map(text))
         .with_client_id(text(&value.client_id))
         .with_client_host(text(&value.client_host))
-        .with_subscribed_topic_names(value.topics.iter().map(|topic| text(topic.as_str())).collect())
+        .with_subscribed_topic_names(
+            value
+                .topics
+                .iter()
+                .map(|topic| text(topic.as_str()))
+                .collect(),
+        )
         .with_subscribed_topic_regex(value.pattern.as_deref().map(text))
         .with_rebalance_timeout_ms(value.rebalance_timeout_ms)
         .with_server_assignor(value.assignor.as_deref().map(text))
@@ -414,21 +491,26 @@ fn decode_subscriber(value: ConsumerGroupMemberMetadataValue) -> Subscriber {
         rack: owned(value.rack_id),
         client_id: value.client_id.to_string(),
         client_host: value.client_host.to_string(),
-        topics: value.subscribed_topic_names.iter().map(|topic| TopicName::from(topic.as_str())).collect(),
+        topics: value
+            .subscribed_topic_names
+            .iter()
+            .map(|topic| TopicName::from(topic.as_str()))
+            .collect(),
         pattern: owned(value.subscribed_topic_regex),
         rebalance_timeout_ms: value.rebalance_timeout_ms,
         assignor: owned(value.server_assignor),
         // Earlier versions of tabmq left the field out instead of writing null. Its default has no protocols.
-        classic: value.classic_member_metadata.filter(|classic| !classic.supported_protocols.is_empty()).map(
-            |classic| ClassicClient {
+        classic: value
+            .classic_member_metadata
+            .filter(|classic| !classic.supported_protocols.is_empty())
+            .map(|classic| ClassicClient {
                 session_timeout_ms: classic.session_timeout_ms,
                 protocols: classic
                     .supported_protocols
                     .into_iter()
                     .map(|protocol| (protocol.name.to_string(), protocol.metadata))
                     .collect(),
-            },
-        ),
+            }),
     }
 }
 
@@ -437,7 +519,13 @@ fn encode_share_subscriber(value: &Subscriber) -> Bytes {
         .with_rack_id(value.rack.as_deref().map(text))
         .with_client_id(text(&value.client_id))
         .with_client_host(text(&value.client_host))
-        .with_subscribed_topic_names(value.topics.iter().map(|topic| text(topic.as_str())).collect());
+        .with_subscribed_topic_names(
+            value
+                .topics
+                .iter()
+                .map(|topic| text(topic.as_str()))
+                .collect(),
+        );
     encode_numbered(0, message)
 }
 
@@ -446,15 +534,23 @@ fn decode_share_subscriber(value: ShareGroupMemberMetadataValue) -> Subscriber {
         rack: owned(value.rack_id),
         client_id: value.client_id.to_string(),
         client_host: value.client_host.to_string(),
-        topics: value.subscribed_topic_names.iter().map(|topic| TopicName::from(topic.as_str())).collect(),
+        topics: value
+            .subscribed_topic_names
+            .iter()
+            .map(|topic| TopicName::from(topic.as_str()))
+            .collect(),
         ..Subscriber::default()
     }
 }
 
 fn encode_share_current(value: &Current) -> Bytes {
-    let topics = by_topic(value.assigned.keys()).into_iter().map(|(topic, partitions)| {
-        share_current::TopicPartitions::default().with_topic_id(topic.0).with_partitions(partitions)
-    });
+    let topics = by_topic(value.assigned.keys())
+        .into_iter()
+        .map(|(topic, partitions)| {
+            share_current::TopicPartitions::default()
+                .with_topic_id(topic.0)
+                .with_partitions(partitions)
+        });
     let message = ShareGroupCurrentMemberAssignmentValue::default()
         .with_member_epoch(value.epoch)
         .with_previous_member_epoch(value.previous_epoch)
@@ -465,7 +561,9 @@ fn encode_share_current(value: &Current) -> Bytes {
 
 fn decode_share_current(value: ShareGroupCurrentMemberAssignmentValue) -> Current {
     let epoch = value.member_epoch;
-    let assigned = places(value.assigned_partitions, |topic| (topic.topic_id, topic.partitions));
+    let assigned = places(value.assigned_partitions, |topic| {
+        (topic.topic_id, topic.partitions)
+    });
     Current {
         epoch,
         previous_epoch: value.previous_member_epoch,
@@ -477,14 +575,19 @@ fn decode_share_current(value: ShareGroupCurrentMemberAssignmentValue) -> Curren
 
 fn encode_target(value: &Target) -> Bytes {
     let topics = by_topic(value).into_iter().map(|(topic, partitions)| {
-        TopicPartition::default().with_topic_id(topic.0).with_partitions(partitions)
+        TopicPartition::default()
+            .with_topic_id(topic.0)
+            .with_partitions(partitions)
     });
-    let message = ConsumerGroupTargetAssignmentMemberValue::default().with_topic_partitions(topics.collect());
+    let message =
+        ConsumerGroupTargetAssignmentMemberValue::default().with_topic_partitions(topics.collect());
     encode_numbered(0, message)
 }
 
 fn decode_target(value: ConsumerGroupTargetAssignmentMemberValue) -> Target {
-    places(value.topic_partitions, |topic| (topic.topic_id, topic.partitions))
+    places(value.topic_partitions, |topic| {
+        (topic.topic_id, topic.partitions)
+    })
 }
 
 fn encode_current(value: &Current) -> Bytes {
@@ -530,7 +633,10 @@ fn decode_owned(topics: Vec<TopicPartitions>, member_epoch: i32) -> Owned {
     for topic in topics {
         let epochs = topic.assignment_epochs.unwrap_or_default();
         for (at, index) in topic.partitions.into_iter().enumerate() {
-            let place = LogId { topic_id: TopicId(topic.topic_id), partition: PartitionIndex(index) };
+            let place = LogId {
+                topic_id: TopicId(topic.topic_id),
+                partition: PartitionIndex(index),
+            };
             owned.insert(place, epochs.get(at).copied().unwrap_or(member_epoch));
         }
     }
@@ -538,8 +644,14 @@ fn decode_owned(topics: Vec<TopicPartitions>, member_epoch: i32) -> Owned {
 }
 
 fn decode_pattern(value: ConsumerGroupRegularExpressionValue) -> Pattern {
-    let topics = value.topics.iter().map(|topic| TopicName::from(topic.as_str()));
-    Pattern { topics: topics.collect(), resolved_at: value.timestamp }
+    let topics = value
+        .topics
+        .iter()
+        .map(|topic| TopicName::from(topic.as_str()));
+    Pattern {
+        topics: topics.collect(),
+        resolved_at: value.timestamp,
+    }
 }
 
 #[cfg(test)]
@@ -547,8 +659,12 @@ mod tests {
     use super::*;
 
     fn hex(text: &str) -> Bytes {
-        let digits: Vec<u8> = text.bytes().filter(|byte| !byte.is_ascii_whitespace()).collect();
-        let byte = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).unwrap(), 16).unwrap();
+        let digits: Vec<u8> = text
+            .bytes()
+            .filter(|byte| !byte.is_ascii_whitespace())
+            .collect();
+        let byte =
+            |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).unwrap(), 16).unwrap();
         digits.chunks(2).map(byte).collect()
     }
 
@@ -559,7 +675,10 @@ mod tests {
         // One tagged field: its tag, its size, and null.
         assert!(with_null.ends_with(&hex("01 00 01 00")));
         for bytes in [with_null, encode_numbered(0, value)] {
-            assert_eq!(decode_subscriber(decode_numbered(bytes, 0).unwrap()).classic, None);
+            assert_eq!(
+                decode_subscriber(decode_numbered(bytes, 0).unwrap()).classic,
+                None
+            );
         }
     }
 
@@ -574,7 +693,9 @@ mod tests {
                 metadata: "m".into(),
                 commit_timestamp: 1_700_000_000_000,
                 expire_timestamp,
-                topic_id: expire_timestamp.is_none().then_some(TopicId(uuid::Uuid::from_u128(9))),
+                topic_id: expire_timestamp
+                    .is_none()
+                    .then_some(TopicId(uuid::Uuid::from_u128(9))),
             }),
         }
     }
@@ -604,15 +725,17 @@ mod tests {
 
     fn round_trip(record: &GroupRecord) {
         let (key, value) = record.encode();
-        assert_eq!(GroupRecord::decode(&key, value.as_ref()).as_ref(), Some(record));
+        assert_eq!(
+            GroupRecord::decode(&key, value.as_ref()).as_ref(),
+            Some(record)
+        );
     }
 
     #[test]
     fn an_offset_commit_is_byte_for_byte_kafkas_key_1_and_value_4() {
         let (key, value) = offset(None).encode();
         assert_eq!(key, hex("0001 0002 6731 0006 6f7264657273 00000003"));
-        let expected =
-            "0004 0000000000000102 00000005 02 6d 0000018bcfe56800 01 00 10 00000000000000000000000000000009";
+        let expected = "0004 0000000000000102 00000005 02 6d 0000018bcfe56800 01 00 10 00000000000000000000000000000009";
         assert_eq!(value.unwrap(), hex(expected));
         round_trip(&offset(None));
     }
@@ -638,33 +761,64 @@ mod tests {
     #[test]
     fn records_of_a_share_group_have_types_of_their_own() {
         let topic = TopicId(uuid::Uuid::from_u128(5));
-        let place = LogId { topic_id: topic, partition: PartitionIndex(2) };
+        let place = LogId {
+            topic_id: topic,
+            partition: PartitionIndex(2),
+        };
         let member = || "m".to_owned();
         let subscriber = Subscriber {
             client_id: "c".into(),
             topics: [TopicName::from("jobs")].into_iter().collect(),
             ..Subscriber::default()
         };
-        let current =
-            Current { epoch: 3, assigned: [(place, 3)].into_iter().collect(), ..Current::default() };
+        let current = Current {
+            epoch: 3,
+            assigned: [(place, 3)].into_iter().collect(),
+            ..Current::default()
+        };
         let changes = [
             (10, GroupChange::Subscriber(member(), Some(subscriber))),
-            (11, GroupChange::Epoch(Some(Epoch { epoch: 3, topics_hash: 9 }))),
-            (12, GroupChange::TargetEpoch(Some(TargetEpoch { epoch: 3, computed_at: 7 }))),
-            (13, GroupChange::Target(member(), Some([place].into_iter().collect()))),
+            (
+                11,
+                GroupChange::Epoch(Some(Epoch {
+                    epoch: 3,
+                    topics_hash: 9,
+                })),
+            ),
+            (
+                12,
+                GroupChange::TargetEpoch(Some(TargetEpoch {
+                    epoch: 3,
+                    computed_at: 7,
+                })),
+            ),
+            (
+                13,
+                GroupChange::Target(member(), Some([place].into_iter().collect())),
+            ),
             (14, GroupChange::Current(member(), Some(current))),
             (14, GroupChange::Current(member(), None)),
         ];
         for (number, change) in changes {
-            let record = GroupRecord::Consumer { group: "g1".into(), kind: GroupKind::Share, change };
-            assert_eq!(record.encode().0.first_chunk(), Some(&i16::to_be_bytes(number)));
+            let record = GroupRecord::Consumer {
+                group: "g1".into(),
+                kind: GroupKind::Share,
+                change,
+            };
+            assert_eq!(
+                record.encode().0.first_chunk(),
+                Some(&i16::to_be_bytes(number))
+            );
             round_trip(&record);
         }
     }
 
     #[test]
     fn a_tombstone_is_a_key_without_a_value() {
-        let record = GroupRecord::Group { group: "g1".into(), value: None };
+        let record = GroupRecord::Group {
+            group: "g1".into(),
+            value: None,
+        };
         assert_eq!(record.encode(), (hex("0002 0002 6731"), None));
         round_trip(&record);
     }
@@ -673,21 +827,33 @@ mod tests {
     fn older_and_flexible_versions_are_read() {
         let key = hex("0001 0001 67 0001 74 00000000");
         let value_of = |text: &str| match GroupRecord::decode(&key, Some(&hex(text))) {
-            Some(GroupRecord::Offset { value: Some(value), .. }) => value,
+            Some(GroupRecord::Offset {
+                value: Some(value), ..
+            }) => value,
             other => panic!("{other:?}"),
         };
-        assert_eq!(value_of("0000 0000000000000009 0000 0000000000000005").offset, Offset(9));
-        assert_eq!(value_of("0002 0000000000000009 0000 0000000000000005").commit_timestamp, 5);
+        assert_eq!(
+            value_of("0000 0000000000000009 0000 0000000000000005").offset,
+            Offset(9)
+        );
+        assert_eq!(
+            value_of("0002 0000000000000009 0000 0000000000000005").commit_timestamp,
+            5
+        );
         let flexible = value_of("0004 0000000000000009 00000001 02 6d 0000000000000005 00");
-        assert_eq!((flexible.leader_epoch, flexible.metadata.as_str()), (Some(LeaderEpoch(1)), "m"));
+        assert_eq!(
+            (flexible.leader_epoch, flexible.metadata.as_str()),
+            (Some(LeaderEpoch(1)), "m")
+        );
 
         let key = hex("0002 0001 67");
-        let version_0 =
-            "0000 0001 63 00000001 ffff ffff 00000001 0001 6d 0001 63 0001 68 00002710 00000000 00000000";
+        let version_0 = "0000 0001 63 00000001 ffff ffff 00000001 0001 6d 0001 63 0001 68 00002710 00000000 00000000";
         let version_4 = "0004 02 63 00000001 00 00 0000000000000001 02 02 6d 00 02 63 02 68 0000ea60 00002710 01 01 00 00";
         for (text, rebalance) in [(version_0, None), (version_4, Some(60_000))] {
             match GroupRecord::decode(&key, Some(&hex(text))) {
-                Some(GroupRecord::Group { value: Some(value), .. }) => {
+                Some(GroupRecord::Group {
+                    value: Some(value), ..
+                }) => {
                     assert_eq!(value.members[0].rebalance_timeout_ms, rebalance);
                     assert_eq!(value.members[0].session_timeout_ms, 10_000);
                 }

@@ -74,9 +74,15 @@ impl runtime::Shard for Shard {
     }
 
     fn loaded(&mut self, turn: &mut ShardTurn<'_>) {
-        turn.set_timer(Timer::Expiry, turn.shared.settings.offsets_retention_check_interval);
-        let reason =
-            coded!("loaded", "loaded from __consumer_offsets-{partition}", partition = turn.partition);
+        turn.set_timer(
+            Timer::Expiry,
+            turn.shared.settings.offsets_retention_check_interval,
+        );
+        let reason = coded!(
+            "loaded",
+            "loaded from __consumer_offsets-{partition}",
+            partition = turn.partition
+        );
         let mut consumer_groups = Vec::new();
         for (name, written) in self.hard.groups() {
             match written.classic(name) {
@@ -103,7 +109,13 @@ impl runtime::Shard for Shard {
     }
 
     fn committed(&mut self, turn: &mut ShardTurn<'_>, record: &GroupRecord) {
-        if let GroupRecord::Offset { group, topic, partition, value: Some(value) } = record {
+        if let GroupRecord::Offset {
+            group,
+            topic,
+            partition,
+            value: Some(value),
+        } = record
+        {
             report_offset(turn, group, topic, *partition, value.offset);
         }
     }
@@ -120,11 +132,19 @@ impl runtime::Shard for Shard {
             (Some(Written::Consumer(_)), Some(group)) => {
                 group.dissolve(turn, append_error(error));
                 self.groups.remove(name);
-                self.restore_consumer_group(turn, name, coded!("typeKept", "it could not change its type"));
+                self.restore_consumer_group(
+                    turn,
+                    name,
+                    coded!("typeKept", "it could not change its type"),
+                );
             }
             // A member could not be removed.
             (Some(Written::Consumer(group)), None) => {
-                if let GroupRecord::Consumer { change: GroupChange::Subscriber(id, None), .. } = record {
+                if let GroupRecord::Consumer {
+                    change: GroupChange::Subscriber(id, None),
+                    ..
+                } = record
+                {
                     self.start_session(turn, name, group, id);
                 }
             }
@@ -150,10 +170,18 @@ impl runtime::Shard for Shard {
 
     fn due(&mut self, turn: &mut ShardTurn<'_>, timer: Timer) {
         match timer {
-            Timer::Member { group, member, wait: Wait::Session } if self.groups.contains_key(&group) => {
+            Timer::Member {
+                group,
+                member,
+                wait: Wait::Session,
+            } if self.groups.contains_key(&group) => {
                 self.session_expired(turn, &group, &member);
             }
-            Timer::Member { group, member, wait } => self.expel(turn, &group, &member, wait.overdue(&member)),
+            Timer::Member {
+                group,
+                member,
+                wait,
+            } => self.expel(turn, &group, &member, wait.overdue(&member)),
             Timer::Join { group } => self.join_phase_over(turn, &group),
             Timer::Sync { group } => self.sync_phase_over(turn, &group),
             Timer::Expiry => self.expire_offsets(turn),
@@ -169,7 +197,12 @@ fn report_offset(
     offset: Offset,
 ) {
     let (group, topic) = (group.to_owned(), topic.clone());
-    turn.fx.event(ClusterEvent::OffsetsCommitted { group, topic, partition, offset });
+    turn.fx.event(ClusterEvent::OffsetsCommitted {
+        group,
+        topic,
+        partition,
+        offset,
+    });
 }
 
 impl Shard {

@@ -9,7 +9,9 @@ use crate::SHARE_MEMBER_ID_MAX;
 use tabmq_base::coded;
 use tabmq_base::types::TopicName;
 use tabmq_effects::{ReplyToken, Turn};
-use tabmq_protocol::messages::share_group_describe_response::{self as described, DescribedGroup, Member};
+use tabmq_protocol::messages::share_group_describe_response::{
+    self as described, DescribedGroup, Member,
+};
 use tabmq_protocol::messages::share_group_heartbeat_response::{Assignment, TopicPartitions};
 use tabmq_protocol::messages::{
     AlterShareGroupOffsetsResponse, ShareGroupDescribeRequest, ShareGroupDescribeResponse,
@@ -43,11 +45,20 @@ pub(super) fn malformed(request: &ShareGroupHeartbeatRequest) -> Result<(), Refu
     if request.group_id.trim().is_empty() {
         return invalid("GroupId can't be empty.");
     }
-    if request.rack_id.as_ref().is_some_and(|rack| rack.trim().is_empty()) {
+    if request
+        .rack_id
+        .as_ref()
+        .is_some_and(|rack| rack.trim().is_empty())
+    {
         return invalid("RackId can't be empty.");
     }
     match request.member_epoch {
-        JOINS if request.subscribed_topic_names.as_ref().is_none_or(Vec::is_empty) => {
+        JOINS
+            if request
+                .subscribed_topic_names
+                .as_ref()
+                .is_none_or(Vec::is_empty) =>
+        {
             return invalid("SubscribedTopicNames must be set in first request.");
         }
         epoch if epoch < LEAVES => return invalid("MemberEpoch is invalid."),
@@ -106,7 +117,10 @@ impl Shard {
         told.rack = request.rack_id.map(|rack| rack.to_string()).or(told.rack);
         let is_full = request.subscribed_topic_names.is_some();
         if let Some(topics) = request.subscribed_topic_names {
-            told.topics = topics.iter().map(|topic| TopicName::from(topic.as_str())).collect();
+            told.topics = topics
+                .iter()
+                .map(|topic| TopicName::from(topic.as_str()))
+                .collect();
         }
         told.client_id = client.client_id.clone();
         told.client_host = client.host.clone();
@@ -123,15 +137,26 @@ impl Shard {
             .with_member_epoch(current.epoch)
             .with_heartbeat_interval_ms(config.heartbeat_interval.as_millis() as i32)
             .with_assignment(tells.then(|| {
-                let topics = by_topic(current.assigned.keys()).into_iter().map(|(topic, partitions)| {
-                    TopicPartitions::default().with_topic_id(topic.0).with_partitions(partitions)
-                });
+                let topics =
+                    by_topic(current.assigned.keys())
+                        .into_iter()
+                        .map(|(topic, partitions)| {
+                            TopicPartitions::default()
+                                .with_topic_id(topic.0)
+                                .with_partitions(partitions)
+                        });
                 Assignment::default().with_topic_partitions(topics.collect())
             }));
-        let reason =
-            if joins { coded!("joined", "{id} joined", id) } else { coded!("reported", "{id} reported", id) };
+        let reason = if joins {
+            coded!("joined", "{id} joined", id)
+        } else {
+            coded!("reported", "{id} reported", id)
+        };
         self.write_draft(turn, draft, reason);
-        turn.set_timer(Timer::member(&request.group_id, &id, Wait::Session), config.session_timeout);
+        turn.set_timer(
+            Timer::member(&request.group_id, &id, Wait::Session),
+            config.session_timeout,
+        );
         Ok(response)
     }
 
@@ -143,7 +168,12 @@ impl Shard {
         let draft = self.share_draft(&request.group_id, false)?;
         let id = request.member_id.as_str();
         draft.check_member(id)?;
-        self.remove_members(turn, draft, vec![id.to_owned()], coded!("left", "{id} left", id));
+        self.remove_members(
+            turn,
+            draft,
+            vec![id.to_owned()],
+            coded!("left", "{id} left", id),
+        );
         Ok(ShareGroupHeartbeatResponse::default()
             .with_member_id(Some(request.member_id.clone()))
             .with_member_epoch(LEAVES))
@@ -154,11 +184,18 @@ impl Shard {
         match self.hard.share_group(name) {
             Some(group) => Ok(Draft::new(name, group.clone())),
             None if !joins && self.deleted.contains(name) => former_member(name),
-            None if self.hard.group(name).is_some() || self.groups.contains_key(name) => {
-                refused(ErrorCode::GroupIdNotFound, format!("Group {name} is not a share group."))
-            }
-            None if joins => Ok(Draft::new(name, Rc::new(ConsumerGroup::new(GroupKind::Share)))),
-            None => refused(ErrorCode::GroupIdNotFound, format!("Share group {name} not found.")),
+            None if self.hard.group(name).is_some() || self.groups.contains_key(name) => refused(
+                ErrorCode::GroupIdNotFound,
+                format!("Group {name} is not a share group."),
+            ),
+            None if joins => Ok(Draft::new(
+                name,
+                Rc::new(ConsumerGroup::new(GroupKind::Share)),
+            )),
+            None => refused(
+                ErrorCode::GroupIdNotFound,
+                format!("Share group {name} not found."),
+            ),
         }
     }
 }
@@ -197,14 +234,19 @@ impl GroupCoordinator {
         if name.is_empty() || !fits_schema(name) {
             return refused(ErrorCode::InvalidGroupId, "");
         }
-        let partition = self.partition_of(name).map_err(|error| (error, String::new()))?;
-        let Some(shard) = self.shard(partition) else { return Ok(None) };
+        let partition = self
+            .partition_of(name)
+            .map_err(|error| (error, String::new()))?;
+        let Some(shard) = self.shard(partition) else {
+            return Ok(None);
+        };
         match shard.hard.share_group(name) {
             Some(group) if group.members().is_empty() => Ok(Some(group.epoch().epoch)),
             Some(_) => refused(ErrorCode::NonEmptyGroup, "The group is not empty."),
-            None if shard.hard.group(name).is_some() || shard.groups.contains_key(name) => {
-                refused(ErrorCode::GroupIdNotFound, format!("Group {name} is not a share group."))
-            }
+            None if shard.hard.group(name).is_some() || shard.groups.contains_key(name) => refused(
+                ErrorCode::GroupIdNotFound,
+                format!("Group {name} is not a share group."),
+            ),
             None => Ok(None),
         }
     }
@@ -215,13 +257,24 @@ impl GroupCoordinator {
         turn: &mut Turn<'_>,
         token: ReplyToken,
         name: &str,
-        (done, refusal): (AlterShareGroupOffsetsResponse, AlterShareGroupOffsetsResponse),
+        (done, refusal): (
+            AlterShareGroupOffsetsResponse,
+            AlterShareGroupOffsetsResponse,
+        ),
     ) {
-        let Ok(partition) = self.partition_of(name) else { return turn.fx.reply(token, refusal) };
+        let Ok(partition) = self.partition_of(name) else {
+            return turn.fx.reply(token, refusal);
+        };
         self.on_shard(turn, partition, |shard, turn| {
-            let Ok(mut draft) = shard.share_draft(name, true) else { return turn.reply(token, refusal) };
+            let Ok(mut draft) = shard.share_draft(name, true) else {
+                return turn.reply(token, refusal);
+            };
             draft.next_epoch(turn.shared);
-            shard.write_draft(turn, draft, coded!("offsetsAltered", "its offsets were altered"));
+            shard.write_draft(
+                turn,
+                draft,
+                coded!("offsetsAltered", "its offsets were altered"),
+            );
             turn.then(move |_, turn, written| {
                 turn.reply(token, if written.is_ok() { done } else { refusal });
             });
@@ -234,20 +287,32 @@ impl GroupCoordinator {
         token: ReplyToken,
         request: ShareGroupDescribeRequest,
     ) {
-        let operations = if request.include_authorized_operations { ALL_OPERATIONS } else { i32::MIN };
+        let operations = if request.include_authorized_operations {
+            ALL_OPERATIONS
+        } else {
+            i32::MIN
+        };
         let groups = request.group_ids.iter().map(|name| {
             let empty = || DescribedGroup::default().with_group_id(name.clone());
             let partition = match self.partition_of(name) {
-                _ if name.is_empty() => return empty().with_error_code(ErrorCode::InvalidGroupId.code()),
+                _ if name.is_empty() => {
+                    return empty().with_error_code(ErrorCode::InvalidGroupId.code());
+                }
                 Ok(partition) => partition,
                 Err(code) => return empty().with_error_code(code.code()),
             };
             let committed = self.read(partition, |shard, _| {
-                (shard.hard.share_group(name).cloned(), shard.hard.group(name).is_some())
+                (
+                    shard.hard.share_group(name).cloned(),
+                    shard.hard.group(name).is_some(),
+                )
             });
             let message = match committed {
                 Some((Some(group), _)) => {
-                    return self.shared.share_group(empty(), &group).with_authorized_operations(operations);
+                    return self
+                        .shared
+                        .share_group(empty(), &group)
+                        .with_authorized_operations(operations);
                 }
                 Some((None, true)) => format!("Group {} is not a share group.", name.as_str()),
                 _ => format!("Group {} not found.", name.as_str()),
@@ -266,12 +331,15 @@ impl Shared {
         let members = state.members().iter().map(|(id, member)| {
             let current = state.current(id);
             // Without the topics that have been deleted.
-            let topics = by_topic(current.assigned.keys()).into_iter().filter_map(|(topic, partitions)| {
-                let assigned = described::TopicPartitions::default()
-                    .with_topic_id(topic.0)
-                    .with_topic_name(self.name_of(topic)?);
-                Some(assigned.with_partitions(partitions))
-            });
+            let topics =
+                by_topic(current.assigned.keys())
+                    .into_iter()
+                    .filter_map(|(topic, partitions)| {
+                        let assigned = described::TopicPartitions::default()
+                            .with_topic_id(topic.0)
+                            .with_topic_name(self.name_of(topic)?);
+                        Some(assigned.with_partitions(partitions))
+                    });
             Member::default()
                 .with_member_id(wire(id))
                 .with_rack_id(member.rack.as_deref().map(wire))
@@ -279,9 +347,15 @@ impl Shared {
                 .with_client_id(wire(&member.client_id))
                 .with_client_host(wire(&member.client_host))
                 .with_subscribed_topic_names(
-                    member.topics.iter().map(|topic| wire(topic.as_str()).into()).collect(),
+                    member
+                        .topics
+                        .iter()
+                        .map(|topic| wire(topic.as_str()).into())
+                        .collect(),
                 )
-                .with_assignment(described::Assignment::default().with_topic_partitions(topics.collect()))
+                .with_assignment(
+                    described::Assignment::default().with_topic_partitions(topics.collect()),
+                )
         });
         group
             .with_group_state(wire(state.state()))

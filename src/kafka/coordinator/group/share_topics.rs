@@ -14,10 +14,17 @@ use super::{GroupCoordinator, Shared};
 impl Draft {
     /// Notes the partitions of the topics that are new to the group.
     pub(super) fn note_first_partitions(&mut self, shared: &Shared) {
-        let known: SortedSet<_> = self.group.first_partitions().iter().map(|known| known.topic_id).collect();
+        let known: SortedSet<_> = self
+            .group
+            .first_partitions()
+            .iter()
+            .map(|known| known.topic_id)
+            .collect();
         let mut topics = Vec::new();
         for name in &self.group.topics() {
-            let Some(topic) = shared.topics.as_ref().and_then(|all| all.get(name)) else { continue };
+            let Some(topic) = shared.topics.as_ref().and_then(|all| all.get(name)) else {
+                continue;
+            };
             if !known.contains(&topic.id.0) {
                 let new = TopicPartitionsInfo::default()
                     .with_topic_id(topic.id.0)
@@ -31,8 +38,17 @@ impl Draft {
     }
 
     /// Writes `topics`, and those of the known ones that stay.
-    fn set_first_partitions(&mut self, mut topics: FirstPartitions, stays: &dyn Fn(TopicId) -> bool) {
-        for known in self.group.first_partitions().iter().filter(|known| stays(TopicId(known.topic_id))) {
+    fn set_first_partitions(
+        &mut self,
+        mut topics: FirstPartitions,
+        stays: &dyn Fn(TopicId) -> bool,
+    ) {
+        for known in self
+            .group
+            .first_partitions()
+            .iter()
+            .filter(|known| stays(TopicId(known.topic_id)))
+        {
             topics.push(known.clone());
         }
         self.change(GroupChange::FirstPartitions(Some(topics)));
@@ -43,7 +59,10 @@ impl GroupCoordinator {
     /// True if the partition was added after the share group first subscribed to its topic. False if this broker does not
     /// coordinate the group.
     pub fn was_added(&self, name: &str, log: LogId) -> bool {
-        let group = self.partition_of(name).ok().and_then(|at| self.shard(at)?.hard.share_group(name));
+        let group = self
+            .partition_of(name)
+            .ok()
+            .and_then(|at| self.shard(at)?.hard.share_group(name));
         let lacks = |topic: &TopicPartitionsInfo| {
             topic.topic_id == log.topic_id.0 && log.partition.0 >= topic.partitions.len() as i32
         };
@@ -51,10 +70,19 @@ impl GroupCoordinator {
     }
 
     /// The offsets of some topics were deleted: these topics are new to the share group again.
-    pub fn forget_share_topics(&mut self, turn: &mut Turn<'_>, name: &str, stays: &dyn Fn(TopicId) -> bool) {
-        let Ok(partition) = self.partition_of(name) else { return };
+    pub fn forget_share_topics(
+        &mut self,
+        turn: &mut Turn<'_>,
+        name: &str,
+        stays: &dyn Fn(TopicId) -> bool,
+    ) {
+        let Ok(partition) = self.partition_of(name) else {
+            return;
+        };
         self.on_shard(turn, partition, |shard, turn| {
-            let Some(group) = shard.hard.share_group(name) else { return };
+            let Some(group) = shard.hard.share_group(name) else {
+                return;
+            };
             let mut draft = Draft::new(name, group.clone());
             draft.set_first_partitions(Vec::new(), stays);
             turn.write(draft.records);

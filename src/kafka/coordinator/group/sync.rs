@@ -28,9 +28,10 @@ impl Shard {
         request: SyncGroupRequest,
     ) {
         let unknown = ErrorCode::UnknownMemberId;
-        if let (None, Some(group)) =
-            (self.groups.get(request.group_id.as_str()), self.hard.consumer_group(&request.group_id))
-        {
+        if let (None, Some(group)) = (
+            self.groups.get(request.group_id.as_str()),
+            self.hard.consumer_group(&request.group_id),
+        ) {
             let response = self.classic_syncs(turn, group, request);
             return turn.reply(token, response);
         }
@@ -59,7 +60,8 @@ impl ClassicGroup {
             return Err(ErrorCode::IllegalGeneration);
         }
         let contradicts = |said: &Option<_>, known: Option<&str>| {
-            said.as_ref().is_some_and(|said: &tabmq_protocol::StrBytes| Some(said.as_str()) != known)
+            said.as_ref()
+                .is_some_and(|said: &tabmq_protocol::StrBytes| Some(said.as_str()) != known)
         };
         if contradicts(&request.protocol_type, self.protocol_type())
             || contradicts(&request.protocol_name, self.protocol.as_deref())
@@ -79,7 +81,9 @@ impl ClassicGroup {
             }
             State::CompletingRebalance => {
                 self.synced(turn, id);
-                let older = self.member_mut(id).and_then(|member| member.awaiting_sync.replace(waiter));
+                let older = self
+                    .member_mut(id)
+                    .and_then(|member| member.awaiting_sync.replace(waiter));
                 if let Some(older) = older {
                     // The client has given up its earlier request, but the connection still needs a response to it.
                     turn.reply(older.token, sync_error(ErrorCode::RebalanceInProgress));
@@ -94,8 +98,9 @@ impl ClassicGroup {
 
     fn write_assignment(&mut self, turn: &mut ShardTurn<'_>, request: SyncGroupRequest) {
         let assigned = request.assignments.into_iter();
-        let assignment: SortedMap<String, Bytes> =
-            assigned.map(|one| (one.member_id.to_string(), one.assignment)).collect();
+        let assignment: SortedMap<String, Bytes> = assigned
+            .map(|one| (one.member_id.to_string(), one.assignment))
+            .collect();
         let record = self.record(&assignment);
         let (group, generation) = (self.id().to_owned(), self.generation);
         turn.write(vec![record]);
@@ -140,7 +145,11 @@ impl ClassicGroup {
         self.transition(
             turn,
             State::Stable,
-            coded!("assigned", "the assignment of the leader {leader} is committed", leader),
+            coded!(
+                "assigned",
+                "the assignment of the leader {leader} is committed",
+                leader
+            ),
         );
     }
 

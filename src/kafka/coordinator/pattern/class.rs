@@ -24,7 +24,10 @@ pub(super) struct Member {
 
 impl Member {
     pub(super) fn range(first: u32, last: u32) -> Self {
-        Self { ranges: Rc::new([(first, last)]), negated: false }
+        Self {
+            ranges: Rc::new([(first, last)]),
+            negated: false,
+        }
     }
 }
 
@@ -39,12 +42,17 @@ pub(super) struct Class {
 impl Class {
     /// `cases`: a character and then its other cases. No class contains the end of a name, which has none.
     pub(super) fn contains(&self, cases: &[u32]) -> bool {
-        let Some(own) = cases.get(..1) else { return false };
+        let Some(own) = cases.get(..1) else {
+            return false;
+        };
         let cases = if self.ignores_case { cases } else { own };
         let has = |member: &Member| {
             let within = |code: &u32| {
                 let at = member.ranges.partition_point(|(_, last)| last < code);
-                member.ranges.get(at).is_some_and(|(first, _)| first <= code)
+                member
+                    .ranges
+                    .get(at)
+                    .is_some_and(|(first, _)| first <= code)
             };
             cases.iter().any(within) != member.negated
         };
@@ -72,7 +80,14 @@ pub(super) fn ascii(name: &str) -> Option<Ranges> {
         "xdigit" => b"09AFaf",
         _ => return None,
     };
-    Some(bounds.as_chunks().0.iter().map(|[first, last]| (u32::from(*first), u32::from(*last))).collect())
+    Some(
+        bounds
+            .as_chunks()
+            .0
+            .iter()
+            .map(|[first, last]| (u32::from(*first), u32::from(*last)))
+            .collect(),
+    )
 }
 
 /// A general category or a script.
@@ -92,9 +107,13 @@ pub(super) fn unicode(name: &str) -> Option<Ranges> {
 
 /// The numbers in a line of `unicode.txt`. Negative ones wrap around.
 fn pairs(name: &str) -> Option<Vec<(u32, u32)>> {
-    let (_, line) =
-        UNICODE.lines().filter_map(|line| line.split_once(' ')).find(|(first, _)| *first == name)?;
-    let mut numbers = line.split(' ').filter_map(|number| Some(i32::from_str_radix(number, 36).ok()? as u32));
+    let (_, line) = UNICODE
+        .lines()
+        .filter_map(|line| line.split_once(' '))
+        .find(|(first, _)| *first == name)?;
+    let mut numbers = line
+        .split(' ')
+        .filter_map(|number| Some(i32::from_str_radix(number, 36).ok()? as u32));
     Some(std::iter::from_fn(|| numbers.next().zip(numbers.next())).collect())
 }
 
@@ -119,7 +138,10 @@ impl Folds {
         let mut code = character.into();
         while !cases.contains(&code) {
             cases.push(code);
-            code = self.0.binary_search_by_key(&code, |(letter, _)| *letter).map_or(code, |at| self.0[at].1);
+            code = self
+                .0
+                .binary_search_by_key(&code, |(letter, _)| *letter)
+                .map_or(code, |at| self.0[at].1);
         }
         cases
     }

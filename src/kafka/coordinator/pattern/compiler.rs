@@ -35,7 +35,10 @@ struct Compiler<'a> {
     operand: Option<usize>,
 }
 
-pub(super) fn compile(pattern: &str, steps: &mut Steps) -> Result<(Vec<Instruction>, Vec<Class>), Invalid> {
+pub(super) fn compile(
+    pattern: &str,
+    steps: &mut Steps,
+) -> Result<(Vec<Instruction>, Vec<Class>), Invalid> {
     let mut compiler = Compiler {
         scanner: Scanner::new(pattern),
         steps,
@@ -75,7 +78,9 @@ impl Compiler<'_> {
             self.atom(Instruction::Assert(*assertion))?;
             return Ok(Some(Token::Other));
         }
-        let Some(character) = self.scanner.pop() else { return Ok(None) };
+        let Some(character) = self.scanner.pop() else {
+            return Ok(None);
+        };
         match character {
             '*' => self.repeat((0, None), previous)?,
             '+' => self.repeat((1, None), previous)?,
@@ -94,16 +99,25 @@ impl Compiler<'_> {
             '^' => self.atom(Instruction::Assert(Assertion::TextStart))?,
             '$' if flags.multiline => self.atom(Instruction::Assert(Assertion::LineEnd))?,
             '$' => self.atom(Instruction::Assert(Assertion::TextEnd))?,
-            '.' if flags.dot_takes_newline => self.take_one(Member::range(0, char::MAX.into()), false)?,
+            '.' if flags.dot_takes_newline => {
+                self.take_one(Member::range(0, char::MAX.into()), false)?
+            }
             '.' => self.take_one(Member::range('\n'.into(), '\n'.into()), true)?,
             '[' => self.scanner.class().and_then(|class| self.take(class))?,
             '\\' if self.scanner.skip("Q") => {
-                self.scanner.quoted().chars().try_for_each(|quoted| self.literal(quoted.into()))?;
+                self.scanner
+                    .quoted()
+                    .chars()
+                    .try_for_each(|quoted| self.literal(quoted.into()))?;
             }
             '\\' => self.scanner.escape().and_then(|code| self.literal(code))?,
             other => self.literal(other.into())?,
         }
-        Ok(Some(if matches!(character, '*' | '+' | '?' | '{') { Token::Repetition } else { Token::Other }))
+        Ok(Some(if matches!(character, '*' | '+' | '?' | '{') {
+            Token::Repetition
+        } else {
+            Token::Other
+        }))
     }
 
     fn emit(&mut self, instructions: &[Instruction]) -> Result<(), Invalid> {
@@ -125,7 +139,11 @@ impl Compiler<'_> {
     }
 
     fn take_one(&mut self, member: Member, negated: bool) -> Result<(), Invalid> {
-        self.take(Class { members: vec![member], negated, ignores_case: self.scanner.flags.ignores_case })
+        self.take(Class {
+            members: vec![member],
+            negated,
+            ignores_case: self.scanner.flags.ignores_case,
+        })
     }
 
     fn literal(&mut self, code: u32) -> Result<(), Invalid> {
@@ -138,7 +156,10 @@ impl Compiler<'_> {
         if previous == Token::Repetition {
             return Err("invalid nested repetition operator");
         }
-        let operand = self.program.split_off(self.operand.ok_or("missing argument to repetition operator")?);
+        let operand = self.program.split_off(
+            self.operand
+                .ok_or("missing argument to repetition operator")?,
+        );
         let length = operand.len() as i32;
         for _ in 0..min {
             self.emit(&operand)?;
@@ -148,16 +169,27 @@ impl Compiler<'_> {
         }
         // Each optional copy can skip all the rest, so that a name takes one thread through the copies.
         for left in (1..=max.map_or(1, |max| max - min) as i32).rev() {
-            self.emit(&[Instruction::Fork(left * (length + 1) + i32::from(max.is_none()))])?;
+            self.emit(&[Instruction::Fork(
+                left * (length + 1) + i32::from(max.is_none()),
+            )])?;
             self.emit(&operand)?;
         }
-        if max.is_none() { self.emit(&[Instruction::Jump(-length - 1)]) } else { Ok(()) }
+        if max.is_none() {
+            self.emit(&[Instruction::Jump(-length - 1)])
+        } else {
+            Ok(())
+        }
     }
 
     fn begin_group(&mut self) -> Result<(), Invalid> {
         let (start, flags) = (self.program.len(), self.scanner.flags);
         if self.scanner.group()? {
-            let group = Group { start, alternative: start, exits: Vec::new(), flags };
+            let group = Group {
+                start,
+                alternative: start,
+                exits: Vec::new(),
+                flags,
+            };
             self.outer.push(std::mem::replace(&mut self.group, group));
             self.operand = None;
         }
@@ -176,7 +208,10 @@ impl Compiler<'_> {
     }
 
     fn end_group(&mut self, outer: Group) {
-        let (group, end) = (std::mem::replace(&mut self.group, outer), self.program.len());
+        let (group, end) = (
+            std::mem::replace(&mut self.group, outer),
+            self.program.len(),
+        );
         for exit in group.exits {
             self.program[exit] = Instruction::Jump((end - exit) as i32);
         }

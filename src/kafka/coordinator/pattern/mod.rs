@@ -177,7 +177,9 @@ impl Matcher {
         self.steps.spend(TRANSITION_STEPS)?;
         let (before, mut threads) = self.states[from].clone();
         let (after, number) = (Side::of(character), self.transitions.len());
-        let cases = character.map(|character| self.folds.cases(character)).unwrap_or_default();
+        let cases = character
+            .map(|character| self.folds.cases(character))
+            .unwrap_or_default();
         let mut next = Vec::new();
         // `threads` is a stack. Reversed, it keeps the threads in order, so that equal states look the same.
         threads.reverse();
@@ -203,7 +205,10 @@ impl Matcher {
             }
         }
         let state = (after, next);
-        let to = *self.numbers.entry(state.clone()).or_insert(self.states.len());
+        let to = *self
+            .numbers
+            .entry(state.clone())
+            .or_insert(self.states.len());
         if to == self.states.len() {
             self.states.push(state);
         }

@@ -36,9 +36,17 @@ pub(super) struct Scanner<'a> {
 
 impl<'a> Scanner<'a> {
     pub(super) fn new(pattern: &'a str) -> Self {
-        let last_posix_end = pattern.rfind(":]").map_or(usize::MAX, |at| pattern.len() - at);
+        let last_posix_end = pattern
+            .rfind(":]")
+            .map_or(usize::MAX, |at| pattern.len() - at);
         let (group_names, unicode) = (SortedSet::new(), SortedMap::new());
-        Self { rest: pattern, last_posix_end, flags: Flags::default(), group_names, unicode }
+        Self {
+            rest: pattern,
+            last_posix_end,
+            flags: Flags::default(),
+            group_names,
+            unicode,
+        }
     }
 
     pub(super) fn pop(&mut self) -> Option<char> {
@@ -49,7 +57,10 @@ impl<'a> Scanner<'a> {
 
     /// Skips `prefix` if it comes next.
     pub(super) fn skip(&mut self, prefix: &str) -> bool {
-        self.rest.strip_prefix(prefix).map(|rest| self.rest = rest).is_some()
+        self.rest
+            .strip_prefix(prefix)
+            .map(|rest| self.rest = rest)
+            .is_some()
     }
 
     /// The text before the next `end`. Skips both.
@@ -61,14 +72,22 @@ impl<'a> Scanner<'a> {
 
     /// The literal text after `\Q`.
     pub(super) fn quoted(&mut self) -> &'a str {
-        self.until("\\E").unwrap_or_else(|| std::mem::take(&mut self.rest))
+        self.until("\\E")
+            .unwrap_or_else(|| std::mem::take(&mut self.rest))
     }
 
     /// Reads what follows `(`, and sets its flags. False if no group begins, as in `(?i)`.
     pub(super) fn group(&mut self) -> Result<bool, Invalid> {
         if self.skip("?P<") || self.skip("?<") {
-            let is_word = |name: &&str| name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
-            let name = self.until(">").filter(|name| !name.is_empty()).filter(is_word).ok_or(BAD_NAME)?;
+            let is_word = |name: &&str| {
+                name.bytes()
+                    .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
+            };
+            let name = self
+                .until(">")
+                .filter(|name| !name.is_empty())
+                .filter(is_word)
+                .ok_or(BAD_NAME)?;
             return if self.group_names.insert(name) {
                 Ok(true)
             } else {
@@ -97,7 +116,16 @@ impl<'a> Scanner<'a> {
     /// Reads what follows `{`. `None` if it is no count: the brace is a literal then.
     pub(super) fn count(&mut self) -> Result<Option<Count>, Invalid> {
         let start = self.rest;
-        let count = self.number().map(|min| (min, if self.skip(",") { self.number() } else { Some(min) }));
+        let count = self.number().map(|min| {
+            (
+                min,
+                if self.skip(",") {
+                    self.number()
+                } else {
+                    Some(min)
+                },
+            )
+        });
         match count.filter(|_| self.skip("}")) {
             None => {
                 self.rest = start;
@@ -110,7 +138,9 @@ impl<'a> Scanner<'a> {
 
     /// A decimal number without leading zeros.
     fn number(&mut self) -> Option<usize> {
-        let (digits, rest) = self.rest.split_at(self.rest.bytes().take_while(u8::is_ascii_digit).count());
+        let (digits, rest) = self
+            .rest
+            .split_at(self.rest.bytes().take_while(u8::is_ascii_digit).count());
         if matches!(digits.as_bytes(), [] | [b'0', _, ..]) {
             return None;
         }
@@ -125,26 +155,46 @@ impl<'a> Scanner<'a> {
         while members.is_empty() || !self.skip("]") {
             members.push(self.member()?);
         }
-        Ok(Class { members, negated, ignores_case: self.flags.ignores_case })
+        Ok(Class {
+            members,
+            negated,
+            ignores_case: self.flags.ignores_case,
+        })
     }
 
     fn member(&mut self) -> Result<Member, Invalid> {
         if self.rest.len() > self.last_posix_end && self.skip("[:") {
             let negated = self.skip("^");
-            let ranges = self.until(":]").filter(|name| name.len() > 1).and_then(class::ascii);
-            return Ok(Member { ranges: ranges.ok_or(BAD_RANGE)?, negated });
+            let ranges = self
+                .until(":]")
+                .filter(|name| name.len() > 1)
+                .and_then(class::ascii);
+            return Ok(Member {
+                ranges: ranges.ok_or(BAD_RANGE)?,
+                negated,
+            });
         }
         if let Some(member) = self.named_class()? {
             return Ok(member);
         }
         let first = self.character()?;
-        let last = if !self.rest.starts_with("-]") && self.skip("-") { self.character()? } else { first };
-        if first <= last { Ok(Member::range(first, last)) } else { Err(BAD_RANGE) }
+        let last = if !self.rest.starts_with("-]") && self.skip("-") {
+            self.character()?
+        } else {
+            first
+        };
+        if first <= last {
+            Ok(Member::range(first, last))
+        } else {
+            Err(BAD_RANGE)
+        }
     }
 
     /// Reads `\d`, `\pL` or their like, if it comes next.
     pub(super) fn named_class(&mut self) -> Result<Option<Member>, Invalid> {
-        let [b'\\', letter, ..] = self.rest.as_bytes() else { return Ok(None) };
+        let [b'\\', letter, ..] = self.rest.as_bytes() else {
+            return Ok(None);
+        };
         let mut negated = letter.is_ascii_uppercase();
         let name = match letter.to_ascii_lowercase() {
             b'd' => "d",
@@ -166,7 +216,12 @@ impl<'a> Scanner<'a> {
             false => self.pop().map(|letter| &start[..letter.len_utf8()]),
         };
         let name = name.ok_or(BAD_RANGE)?;
-        let ranges = self.unicode.get(name).cloned().or_else(|| class::unicode(name)).ok_or(BAD_RANGE)?;
+        let ranges = self
+            .unicode
+            .get(name)
+            .cloned()
+            .or_else(|| class::unicode(name))
+            .ok_or(BAD_RANGE)?;
         self.unicode.insert(name, ranges.clone());
         Ok(Some(Member { ranges, negated }))
     }
@@ -187,29 +242,37 @@ impl<'a> Scanner<'a> {
         if octal_digits > 1 || self.rest.starts_with('0') {
             return self.digits(octal_digits, 8);
         }
-        Ok(match self.pop().ok_or("trailing backslash at end of expression")? {
-            'x' if self.skip("{") => {
-                let code = self.digits(self.rest.find('}').ok_or(BAD_ESCAPE)?, 16)?;
-                self.skip("}");
-                code
-            }
-            'x' => self.digits(2, 16)?,
-            'a' => 7,
-            'f' => 12,
-            'n' => 10,
-            'r' => 13,
-            't' => 9,
-            'v' => 11,
-            other if other.is_ascii_alphanumeric() => return Err(BAD_ESCAPE),
-            other => other.into(),
-        })
+        Ok(
+            match self
+                .pop()
+                .ok_or("trailing backslash at end of expression")?
+            {
+                'x' if self.skip("{") => {
+                    let code = self.digits(self.rest.find('}').ok_or(BAD_ESCAPE)?, 16)?;
+                    self.skip("}");
+                    code
+                }
+                'x' => self.digits(2, 16)?,
+                'a' => 7,
+                'f' => 12,
+                'n' => 10,
+                'r' => 13,
+                't' => 9,
+                'v' => 11,
+                other if other.is_ascii_alphanumeric() => return Err(BAD_ESCAPE),
+                other => other.into(),
+            },
+        )
     }
 
     /// A code point of `count` digits.
     fn digits(&mut self, count: usize, radix: u32) -> Result<u32, Invalid> {
         let (digits, rest) = self.rest.split_at_checked(count).ok_or(BAD_ESCAPE)?;
         self.rest = rest;
-        let code = u32::from_str_radix(digits, radix).ok().filter(|_| !digits.starts_with('+'));
-        code.filter(|code| *code <= char::MAX.into()).ok_or(BAD_ESCAPE)
+        let code = u32::from_str_radix(digits, radix)
+            .ok()
+            .filter(|_| !digits.starts_with('+'));
+        code.filter(|code| *code <= char::MAX.into())
+            .ok_or(BAD_ESCAPE)
     }
 }

@@ -120,7 +120,15 @@ impl<S: Shard> Coordinator for Runtime<S> {
     ) {
         self.on_leader(turn, partition, epoch);
         let (next, _) = log.bounds(partition);
-        self.loads.insert(partition, Load { epoch, next, reading: false, retry_at: None });
+        self.loads.insert(
+            partition,
+            Load {
+                epoch,
+                next,
+                reading: false,
+                retry_at: None,
+            },
+        );
         self.go_on_loading(turn, partition, log);
     }
 
@@ -151,7 +159,9 @@ impl<S: Shard> Coordinator for Runtime<S> {
         found: Result<Bytes, ErrorCode>,
         log: &mut dyn Log,
     ) {
-        let Some(load) = self.loads.get_mut(&partition).filter(|load| load.reading) else { return };
+        let Some(load) = self.loads.get_mut(&partition).filter(|load| load.reading) else {
+            return;
+        };
         load.reading = false;
         match found {
             Ok(bytes) => {
@@ -164,7 +174,9 @@ impl<S: Shard> Coordinator for Runtime<S> {
 
     fn retry_reads(&mut self, turn: &mut Turn<'_>, log: &mut dyn Log) {
         let due = |(partition, load): (&PartitionIndex, &mut Load)| {
-            load.retry_at.take_if(|at| *at <= turn.now).map(|_| *partition)
+            load.retry_at
+                .take_if(|at| *at <= turn.now)
+                .map(|_| *partition)
         };
         let due: Vec<PartitionIndex> = self.loads.iter_mut().filter_map(due).collect();
         for partition in due {
@@ -172,8 +184,15 @@ impl<S: Shard> Coordinator for Runtime<S> {
         }
     }
 
-    fn committed(&mut self, turn: &mut Turn<'_>, partition: PartitionIndex, high_watermark: Offset) {
-        self.on_partition(turn, partition, |known, turn| known.committed(turn, high_watermark));
+    fn committed(
+        &mut self,
+        turn: &mut Turn<'_>,
+        partition: PartitionIndex,
+        high_watermark: Offset,
+    ) {
+        self.on_partition(turn, partition, |known, turn| {
+            known.committed(turn, high_watermark)
+        });
     }
 
     fn marker_appended(
@@ -186,11 +205,14 @@ impl<S: Shard> Coordinator for Runtime<S> {
     ) {
         self.last_write += 1;
         let number = self.last_write;
-        self.on_partition(turn, partition, |known, _| known.marker_appended(number, end, producer, commit));
+        self.on_partition(turn, partition, |known, _| {
+            known.marker_appended(number, end, producer, commit)
+        });
     }
 
     fn append_writes(&mut self, turn: &mut Turn<'_>, log: &mut dyn Log) {
-        self.lingers.take_if(|(until, last)| *until <= turn.now || *last != self.last_write);
+        self.lingers
+            .take_if(|(until, last)| *until <= turn.now || *last != self.last_write);
         while self.lingers.is_none() {
             let writes = self.take_writes();
             if writes.is_empty() {
@@ -214,7 +236,10 @@ impl<S: Shard> Coordinator for Runtime<S> {
 
     fn next_deadline(&self) -> Option<Instant> {
         let retry = self.loads.values().filter_map(|load| load.retry_at).min();
-        earliest(earliest(self.timers.next(), retry), self.lingers.map(|(until, _)| until))
+        earliest(
+            earliest(self.timers.next(), retry),
+            self.lingers.map(|(until, _)| until),
+        )
     }
 
     fn time_jumped(&mut self, late: Duration) {
@@ -253,7 +278,9 @@ impl<S: Shard> Runtime<S> {
     /// Replays batches. False if there are none.
     fn take_batches(&mut self, partition: PartitionIndex, bytes: &Bytes) -> bool {
         let last = batches(bytes).filter_map(Result::ok).last();
-        let Some(((header, _), load)) = last.zip(self.loads.get_mut(&partition)) else { return false };
+        let Some(((header, _), load)) = last.zip(self.loads.get_mut(&partition)) else {
+            return false;
+        };
         load.next = header.next_offset();
         let epoch = load.epoch;
         self.load(partition, epoch, bytes);

@@ -39,7 +39,9 @@ use partition::Partition;
 /// The partition of an internal topic that has the state of `key`, as in Kafka: Java's `String.hashCode`, without its
 /// sign, modulo `partitions`.
 pub fn partition_for(key: &str, partitions: usize) -> PartitionIndex {
-    let hash = key.encode_utf16().fold(0i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(unit.into()));
+    let hash = key.encode_utf16().fold(0i32, |hash, unit| {
+        hash.wrapping_mul(31).wrapping_add(unit.into())
+    });
     PartitionIndex((hash & i32::MAX) % (partitions.clamp(1, i32::MAX as usize) as i32))
 }
 
@@ -111,12 +113,24 @@ type Then<S> = Box<dyn AfterWrite<S>>;
 type StableRead<S> = Box<dyn WhenStable<S>>;
 
 // The Lab copies whole brokers to go back in time, so the callbacks that wait can be copied, too.
-trait AfterWrite<S: Shard>: FnOnce(&mut S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + DynClone {}
-impl<S: Shard, F: FnOnce(&mut S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + Clone> AfterWrite<S> for F {}
+trait AfterWrite<S: Shard>:
+    FnOnce(&mut S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + DynClone
+{
+}
+impl<S: Shard, F: FnOnce(&mut S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + Clone>
+    AfterWrite<S> for F
+{
+}
 clone_trait_object!(<S> AfterWrite<S> where S: Shard);
 
-trait WhenStable<S: Shard>: FnOnce(&S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + DynClone {}
-impl<S: Shard, F: FnOnce(&S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + Clone> WhenStable<S> for F {}
+trait WhenStable<S: Shard>:
+    FnOnce(&S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + DynClone
+{
+}
+impl<S: Shard, F: FnOnce(&S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + Clone> WhenStable<S>
+    for F
+{
+}
 clone_trait_object!(<S> WhenStable<S> where S: Shard);
 
 /// What a shard can do in a turn, apart from changing its own state.
@@ -174,7 +188,16 @@ impl<'a, S: Shard> ShardTurn<'a, S> {
         timers: &'a mut Timers<Timer<S>>,
     ) -> Self {
         let Turn { now, fx } = turn;
-        Self { now: *now, partition, epoch, shared, fx, timers, writes: Vec::new(), then: Vec::new() }
+        Self {
+            now: *now,
+            partition,
+            epoch,
+            shared,
+            fx,
+            timers,
+            writes: Vec::new(),
+            then: Vec::new(),
+        }
     }
 
     /// Writes records, either all or none. They are replayed at the end of the turn.
@@ -208,19 +231,25 @@ impl<'a, S: Shard> ShardTurn<'a, S> {
 
     /// Starts or restarts a timer.
     pub fn set_timer(&mut self, timer: S::Timer, after: Duration) {
-        self.timers.set((Due::Shard(timer), self.partition), self.now + after);
+        self.timers
+            .set((Due::Shard(timer), self.partition), self.now + after);
     }
 
     /// Starts a timer unless it runs.
     pub fn start_timer(&mut self, timer: S::Timer, after: Duration) {
-        if self.timers.deadline(&(Due::Shard(timer.clone()), self.partition)).is_none() {
+        if self
+            .timers
+            .deadline(&(Due::Shard(timer.clone()), self.partition))
+            .is_none()
+        {
             self.set_timer(timer, after);
         }
     }
 
     /// Stops a timer.
     pub fn cancel_timer(&mut self, timer: &S::Timer) {
-        self.timers.cancel(&(Due::Shard(timer.clone()), self.partition));
+        self.timers
+            .cancel(&(Due::Shard(timer.clone()), self.partition));
     }
 }
 
@@ -254,8 +283,11 @@ impl PendingWrite {
         // A coordinator's batches have no sequence numbers.
         let producer = self.txn.map(|txn| (txn.producer, txn.epoch, -1));
         let transactional = producer.is_some();
-        let mut batch =
-            BatchBuilder::new(BatchOptions { producer, transactional, ..BatchOptions::default() });
+        let mut batch = BatchBuilder::new(BatchOptions {
+            producer,
+            transactional,
+            ..BatchOptions::default()
+        });
         for (key, value) in &self.records {
             batch.push(self.timestamp, Some(key), value.as_deref(), &[]);
         }
@@ -296,8 +328,17 @@ impl<S: Shard> Runtime<S> {
 
     /// This broker has become leader of a partition. `load` must get all its batches next. Ignored unless the epoch is
     /// newer.
-    pub fn on_leader(&mut self, turn: &mut Turn<'_>, partition: PartitionIndex, epoch: LeaderEpoch) {
-        if self.partitions.get(&partition).is_some_and(|known| known.epoch() >= epoch) {
+    pub fn on_leader(
+        &mut self,
+        turn: &mut Turn<'_>,
+        partition: PartitionIndex,
+        epoch: LeaderEpoch,
+    ) {
+        if self
+            .partitions
+            .get(&partition)
+            .is_some_and(|known| known.epoch() >= epoch)
+        {
             return;
         }
         self.on_resigned(turn, partition);
@@ -306,7 +347,11 @@ impl<S: Shard> Runtime<S> {
 
     /// Loads whole batches of a partition, in order. Ignored unless `epoch` is that of `on_leader`.
     pub fn load(&mut self, partition: PartitionIndex, epoch: LeaderEpoch, batches: &Bytes) {
-        if let Some(known) = self.partitions.get_mut(&partition).filter(|known| known.epoch() == epoch) {
+        if let Some(known) = self
+            .partitions
+            .get_mut(&partition)
+            .filter(|known| known.epoch() == epoch)
+        {
             known.load(batches);
         }
     }
@@ -320,7 +365,11 @@ impl<S: Shard> Runtime<S> {
         epoch: LeaderEpoch,
         high_watermark: Offset,
     ) {
-        if self.partitions.get(&partition).is_some_and(|known| known.epoch() == epoch) {
+        if self
+            .partitions
+            .get(&partition)
+            .is_some_and(|known| known.epoch() == epoch)
+        {
             self.on_partition(turn, partition, |known, turn| {
                 known.loaded();
                 known.committed(turn, high_watermark);
@@ -334,7 +383,12 @@ impl<S: Shard> Runtime<S> {
         self.loads.remove(&partition);
         if let Some(mut known) = self.partitions.remove(&partition) {
             let place = (partition, known.epoch());
-            known.resign(&mut ShardTurn::new(turn, place, &mut self.shared, &mut self.timers));
+            known.resign(&mut ShardTurn::new(
+                turn,
+                place,
+                &mut self.shared,
+                &mut self.timers,
+            ));
             self.timers.cancel_all(|(_, of)| *of == partition);
             self.outbox.retain(|write| write.partition != partition);
         }
@@ -342,14 +396,18 @@ impl<S: Shard> Runtime<S> {
 
     /// True if `partition` is loaded and committed.
     pub fn is_active(&self, partition: PartitionIndex) -> bool {
-        self.partitions.get(&partition).is_some_and(Partition::is_active)
+        self.partitions
+            .get(&partition)
+            .is_some_and(Partition::is_active)
     }
 
     /// The error if `partition` can't serve requests: another broker leads it, or it is not loaded yet.
     pub fn check_serves(&self, partition: PartitionIndex) -> Result<(), ErrorCode> {
         match self.partitions.get(&partition) {
             None => Err(ErrorCode::NotCoordinator),
-            Some(known) if !known.is_active() || self.suspended => Err(ErrorCode::CoordinatorLoadInProgress),
+            Some(known) if !known.is_active() || self.suspended => {
+                Err(ErrorCode::CoordinatorLoadInProgress)
+            }
             Some(_) => Ok(()),
         }
     }
@@ -390,7 +448,9 @@ impl<S: Shard> Runtime<S> {
         partition: PartitionIndex,
         read: impl FnOnce(&S, &S::Shared) -> R,
     ) -> Option<R> {
-        self.partitions.get_mut(&partition).map(|known| known.read(|shard| read(shard, &self.shared)))
+        self.partitions
+            .get_mut(&partition)
+            .map(|known| known.read(|shard| read(shard, &self.shared)))
     }
 
     /// Reads the committed state of a partition, once all writes that are in flight now have ended.
@@ -400,7 +460,9 @@ impl<S: Shard> Runtime<S> {
         partition: PartitionIndex,
         read: impl FnOnce(&S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + Clone + 'static,
     ) {
-        self.on_partition(turn, partition, |known, turn| known.read_stable(turn, Box::new(read)));
+        self.on_partition(turn, partition, |known, turn| {
+            known.read_stable(turn, Box::new(read))
+        });
     }
 
     /// The writes since the last call. Append them in this order.
@@ -409,12 +471,25 @@ impl<S: Shard> Runtime<S> {
     }
 
     /// The result of appending a write: its end offset (exclusive), or an error, which undoes the write.
-    pub fn appended(&mut self, turn: &mut Turn<'_>, write: WriteId, result: Result<Offset, ErrorCode>) {
-        self.on_partition(turn, write.partition, |known, turn| known.appended(turn, write.number, result));
+    pub fn appended(
+        &mut self,
+        turn: &mut Turn<'_>,
+        write: WriteId,
+        result: Result<Offset, ErrorCode>,
+    ) {
+        self.on_partition(turn, write.partition, |known, turn| {
+            known.appended(turn, write.number, result)
+        });
     }
 
     /// A storage failure has removed the records from `from` on, in the same epoch. Their writes have failed.
-    pub fn lost(&mut self, turn: &mut Turn<'_>, partition: PartitionIndex, from: Offset, error: ErrorCode) {
+    pub fn lost(
+        &mut self,
+        turn: &mut Turn<'_>,
+        partition: PartitionIndex,
+        from: Offset,
+        error: ErrorCode,
+    ) {
         self.on_partition(turn, partition, |known, turn| known.lost(turn, from, error));
     }
 

@@ -85,26 +85,38 @@ impl<R> Content<R> {
 
 impl<S: Shard> Write<S> {
     fn new(number: u64, end: Option<Offset>, content: Content<S::Record>) -> Self {
-        Self { number, end, content, undo: Vec::new(), then: Vec::new(), reads: Vec::new() }
+        Self {
+            number,
+            end,
+            content,
+            undo: Vec::new(),
+            then: Vec::new(),
+            reads: Vec::new(),
+        }
     }
 
     /// Sets the write's timer again, if it had timed out before somebody began to wait for it.
     fn limit_wait(&self, turn: &mut ShardTurn<'_, S>) {
         let timer = (Due::Write(self.number), turn.partition);
         if turn.timers.deadline(&timer).is_none() {
-            turn.timers.set(timer, turn.now + S::write_timeout(turn.shared));
+            turn.timers
+                .set(timer, turn.now + S::write_timeout(turn.shared));
         }
     }
 
     fn replay(&mut self, shard: &mut S) {
         self.undo = match &self.content {
-            Content::Records(None, records) => records.iter().map(|record| shard.replay(record)).collect(),
-            Content::Records(Some(producer), records) => {
-                records.iter().map(|record| shard.replay_in_transaction(record, *producer)).collect()
+            Content::Records(None, records) => {
+                records.iter().map(|record| shard.replay(record)).collect()
             }
-            Content::Marker(producer, commit) => {
-                shard.end_transaction(*producer, *commit).into_iter().collect()
-            }
+            Content::Records(Some(producer), records) => records
+                .iter()
+                .map(|record| shard.replay_in_transaction(record, *producer))
+                .collect(),
+            Content::Marker(producer, commit) => shard
+                .end_transaction(*producer, *commit)
+                .into_iter()
+                .collect(),
         };
     }
 
@@ -118,7 +130,12 @@ impl<S: Shard> Write<S> {
 impl<S: Shard> Partition<S> {
     pub(super) fn new(epoch: LeaderEpoch) -> Self {
         let phase = Phase::Loading { end: Offset::ZERO };
-        Self { epoch, phase, shard: S::default(), in_flight: VecDeque::new() }
+        Self {
+            epoch,
+            phase,
+            shard: S::default(),
+            in_flight: VecDeque::new(),
+        }
     }
 
     pub(super) fn epoch(&self) -> LeaderEpoch {
@@ -140,7 +157,9 @@ impl<S: Shard> Partition<S> {
     /// Replays whole batches of the log. Skips a batch that can't be decoded, as Kafka's loader skips unknown records:
     /// otherwise the partition could never serve requests.
     pub(super) fn load(&mut self, bytes: &Bytes) {
-        let Phase::Loading { end } = &mut self.phase else { return };
+        let Phase::Loading { end } = &mut self.phase else {
+            return;
+        };
         for (header, range) in batches(bytes).map_while(Result::ok) {
             *end = header.next_offset();
             let batch = bytes.slice(range);
@@ -152,7 +171,9 @@ impl<S: Shard> Partition<S> {
                 continue;
             }
             for record in decode_records(&batch).unwrap_or_default() {
-                let decoded = record.key.and_then(|key| S::decode(&key, record.value.as_ref()));
+                let decoded = record
+                    .key
+                    .and_then(|key| S::decode(&key, record.value.as_ref()));
                 match (decoded, producer) {
                     (None, _) => {}
                     (Some(record), None) => drop(self.shard.replay(&record)),
@@ -182,9 +203,15 @@ impl<S: Shard> Partition<S> {
             }
             Phase::Active => {}
         }
-        while self.in_flight.front().and_then(|write| write.end).is_some_and(|end| end <= high_watermark) {
+        while self
+            .in_flight
+            .front()
+            .and_then(|write| write.end)
+            .is_some_and(|end| end <= high_watermark)
+        {
             if let Some(write) = self.in_flight.pop_front() {
-                turn.timers.cancel(&(Due::Write(write.number), turn.partition));
+                turn.timers
+                    .cancel(&(Due::Write(write.number), turn.partition));
                 for record in write.content.effective() {
                     self.shard.committed(turn, record);
                 }
@@ -210,10 +237,15 @@ impl<S: Shard> Partition<S> {
             for (txn, records) in writes {
                 *last_write += 1;
                 let number = *last_write;
-                turn.timers
-                    .set((Due::Write(number), turn.partition), turn.now + S::write_timeout(turn.shared));
+                turn.timers.set(
+                    (Due::Write(number), turn.partition),
+                    turn.now + S::write_timeout(turn.shared),
+                );
                 outbox.push_back(PendingWrite {
-                    id: WriteId { partition: turn.partition, number },
+                    id: WriteId {
+                        partition: turn.partition,
+                        number,
+                    },
                     partition: turn.partition,
                     epoch: self.epoch,
                     timestamp: turn.date().as_timestamp(),
@@ -231,13 +263,21 @@ impl<S: Shard> Partition<S> {
                     last.then.extend(then.into_iter().map(after_anothers_write));
                     last.limit_wait(turn);
                 }
-                None => then.into_iter().for_each(|then| then(&mut self.shard, turn, Ok(()))),
+                None => then
+                    .into_iter()
+                    .for_each(|then| then(&mut self.shard, turn, Ok(()))),
             }
         }
     }
 
     /// A marker was appended to the log. While the log is being loaded, `load` finds the marker.
-    pub(super) fn marker_appended(&mut self, number: u64, end: Offset, producer: ProducerId, commit: bool) {
+    pub(super) fn marker_appended(
+        &mut self,
+        number: u64,
+        end: Offset,
+        producer: ProducerId,
+        commit: bool,
+    ) {
         if !matches!(self.phase, Phase::Loading { .. }) {
             let mut write = Write::new(number, Some(end), Content::Marker(producer, commit));
             write.replay(&mut self.shard);
@@ -253,15 +293,20 @@ impl<S: Shard> Partition<S> {
     ) {
         match result {
             Ok(end) => {
-                let Some(write) = self.in_flight.iter_mut().find(|write| write.number == number) else {
+                let Some(write) = self
+                    .in_flight
+                    .iter_mut()
+                    .find(|write| write.number == number)
+                else {
                     return;
                 };
                 write.end = Some(end);
                 // This part knows of everything that is appended to the partition. So an earlier write whose end is above this
                 // one's base offset was removed by a storage failure.
                 let base = end.plus(-write.content.offsets());
-                let overwritten =
-                    |write: &Write<S>| write.number != number && write.end.is_some_and(|end| end > base);
+                let overwritten = |write: &Write<S>| {
+                    write.number != number && write.end.is_some_and(|end| end > base)
+                };
                 self.fail(turn, ErrorCode::KafkaStorageError, overwritten);
                 if mutated(Mutation::CommitAnsweredBeforeReplicated) {
                     self.committed(turn, end);
@@ -276,17 +321,28 @@ impl<S: Shard> Partition<S> {
     }
 
     /// Undoes failed writes, and runs the callbacks that wait for them.
-    fn fail(&mut self, turn: &mut ShardTurn<'_, S>, error: ErrorCode, failed: impl Fn(&Write<S>) -> bool) {
-        let Some(first) = self.in_flight.iter().position(&failed) else { return };
+    fn fail(
+        &mut self,
+        turn: &mut ShardTurn<'_, S>,
+        error: ErrorCode,
+        failed: impl Fn(&Write<S>) -> bool,
+    ) {
+        let Some(first) = self.in_flight.iter().position(&failed) else {
+            return;
+        };
         let mut later = self.in_flight.split_off(first);
-        later.iter_mut().rev().for_each(|write| write.undo(&mut self.shard));
+        later
+            .iter_mut()
+            .rev()
+            .for_each(|write| write.undo(&mut self.shard));
         let (lost, kept): (Vec<_>, Vec<_>) = later.into_iter().partition(failed);
         for mut write in kept {
             write.replay(&mut self.shard);
             self.in_flight.push_back(write);
         }
         for write in lost.into_iter().rev() {
-            turn.timers.cancel(&(Due::Write(write.number), turn.partition));
+            turn.timers
+                .cancel(&(Due::Write(write.number), turn.partition));
             for record in write.content.effective().iter().rev() {
                 self.shard.undone(turn, record, error);
             }
@@ -296,8 +352,17 @@ impl<S: Shard> Partition<S> {
 
     /// Runs the callbacks of a write that takes too long. It stays in flight, because it may still be committed.
     pub(super) fn timed_out(&mut self, turn: &mut ShardTurn<'_, S>, number: u64) {
-        let Some(write) = self.in_flight.iter_mut().find(|write| write.number == number) else { return };
-        let (then, reads) = (std::mem::take(&mut write.then), std::mem::take(&mut write.reads));
+        let Some(write) = self
+            .in_flight
+            .iter_mut()
+            .find(|write| write.number == number)
+        else {
+            return;
+        };
+        let (then, reads) = (
+            std::mem::take(&mut write.then),
+            std::mem::take(&mut write.reads),
+        );
         self.end(turn, then, reads, Err(ErrorCode::RequestTimedOut));
     }
 
@@ -305,21 +370,33 @@ impl<S: Shard> Partition<S> {
     pub(super) fn resign(&mut self, turn: &mut ShardTurn<'_, S>) {
         self.shard.resigned(turn);
         for write in std::mem::take(&mut self.in_flight) {
-            self.end(turn, write.then, write.reads, Err(ErrorCode::NotLeaderOrFollower));
+            self.end(
+                turn,
+                write.then,
+                write.reads,
+                Err(ErrorCode::NotLeaderOrFollower),
+            );
         }
     }
 
     /// Reads the committed state.
     pub(super) fn read<R>(&mut self, read: impl FnOnce(&S) -> R) -> R {
-        self.in_flight.iter_mut().rev().for_each(|write| write.undo(&mut self.shard));
+        self.in_flight
+            .iter_mut()
+            .rev()
+            .for_each(|write| write.undo(&mut self.shard));
         let result = read(&self.shard);
-        self.in_flight.iter_mut().for_each(|write| write.replay(&mut self.shard));
+        self.in_flight
+            .iter_mut()
+            .for_each(|write| write.replay(&mut self.shard));
         result
     }
 
     /// Reads the committed state once the writes in flight have ended. If there are none, reads it at once.
     pub(super) fn read_stable(&mut self, turn: &mut ShardTurn<'_, S>, read: StableRead<S>) {
-        let Some(last) = self.in_flight.back_mut() else { return read(&self.shard, turn, Ok(())) };
+        let Some(last) = self.in_flight.back_mut() else {
+            return read(&self.shard, turn, Ok(()));
+        };
         last.reads.push(read);
         last.limit_wait(turn);
     }
@@ -331,7 +408,8 @@ impl<S: Shard> Partition<S> {
         reads: Vec<StableRead<S>>,
         result: Result<(), ErrorCode>,
     ) {
-        then.into_iter().for_each(|then| then(&mut self.shard, turn, result));
+        then.into_iter()
+            .for_each(|then| then(&mut self.shard, turn, result));
         if !reads.is_empty() {
             self.read(|shard| reads.into_iter().for_each(|read| read(shard, turn, result)));
         }
@@ -340,7 +418,9 @@ impl<S: Shard> Partition<S> {
 
 /// The error of another request's write, such as INVALID_PRODUCER_EPOCH, says nothing about this request: it may try again.
 fn after_anothers_write<S: Shard>(then: Then<S>) -> Then<S> {
-    Box::new(move |shard: &mut S, turn: &mut ShardTurn<'_, S>, written: Result<(), ErrorCode>| {
-        then(shard, turn, written.map_err(|_| ErrorCode::RequestTimedOut));
-    })
+    Box::new(
+        move |shard: &mut S, turn: &mut ShardTurn<'_, S>, written: Result<(), ErrorCode>| {
+            then(shard, turn, written.map_err(|_| ErrorCode::RequestTimedOut));
+        },
+    )
 }

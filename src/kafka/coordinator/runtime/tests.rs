@@ -40,7 +40,10 @@ impl Shard for Numbers {
     }
 
     fn encode(Number(name, value): &Number) -> (Bytes, Option<Bytes>) {
-        (Bytes::from(name.clone()), value.map(|value| Bytes::from(value.to_string())))
+        (
+            Bytes::from(name.clone()),
+            value.map(|value| Bytes::from(value.to_string())),
+        )
     }
 
     fn replay(&mut self, Number(name, value): &Number) -> Number {
@@ -75,7 +78,13 @@ impl Shard for Numbers {
 }
 
 impl Numbers {
-    fn add(&mut self, turn: &mut ShardTurn<'_, Self>, name: &str, number: i64, request: &'static str) {
+    fn add(
+        &mut self,
+        turn: &mut ShardTurn<'_, Self>,
+        name: &str,
+        number: i64,
+        request: &'static str,
+    ) {
         let sum = self.kept.get(name).copied().unwrap_or(0) + number;
         turn.write(vec![Number(name.into(), Some(sum))]);
         turn.then(move |_, turn, written| turn.shared.push((request, written)));
@@ -99,11 +108,18 @@ impl FakeLog {
     fn found(&self, from: Offset) -> Bytes {
         let at = self.batches.iter().scan(Offset::ZERO, |next, batch| {
             let base = *next;
-            *next = tabmq_protocol::batch::batches(batch).next()?.ok()?.0.next_offset();
+            *next = tabmq_protocol::batch::batches(batch)
+                .next()?
+                .ok()?
+                .0
+                .next_offset();
             Some((base, batch))
         });
         // One batch per read, so that loading takes several.
-        at.filter(|(base, _)| *base >= from).map(|(_, batch)| batch.clone()).next().unwrap_or_default()
+        at.filter(|(base, _)| *base >= from)
+            .map(|(_, batch)| batch.clone())
+            .next()
+            .unwrap_or_default()
     }
 }
 
@@ -157,13 +173,22 @@ impl Bench {
 
     fn with(log: FakeLog) -> Self {
         let runtime = Runtime::leading_nothing(Ended::new());
-        Self { runtime, log, fx: Effects::default(), now: Instant(1000), epoch: LeaderEpoch(0) }
+        Self {
+            runtime,
+            log,
+            fx: Effects::default(),
+            now: Instant(1000),
+            epoch: LeaderEpoch(0),
+        }
     }
 
     fn elect(&mut self) {
         self.epoch = self.epoch.next();
         self.runtime.elected(
-            &mut Turn { now: self.now, fx: &mut self.fx },
+            &mut Turn {
+                now: self.now,
+                fx: &mut self.fx,
+            },
             PARTITION,
             self.epoch,
             &mut self.log,
@@ -171,19 +196,35 @@ impl Bench {
     }
 
     fn add(&mut self, name: &str, number: i64, request: &'static str) {
-        self.runtime.on_shard(&mut Turn { now: self.now, fx: &mut self.fx }, PARTITION, |shard, turn| {
-            shard.add(turn, name, number, request);
-        });
+        self.runtime.on_shard(
+            &mut Turn {
+                now: self.now,
+                fx: &mut self.fx,
+            },
+            PARTITION,
+            |shard, turn| {
+                shard.add(turn, name, number, request);
+            },
+        );
     }
 
     fn append(&mut self) {
-        self.runtime.append_writes(&mut Turn { now: self.now, fx: &mut self.fx }, &mut self.log);
+        self.runtime.append_writes(
+            &mut Turn {
+                now: self.now,
+                fx: &mut self.fx,
+            },
+            &mut self.log,
+        );
     }
 
     fn commit(&mut self, high_watermark: i64) {
         self.log.high_watermark = Offset(high_watermark);
         self.runtime.committed(
-            &mut Turn { now: self.now, fx: &mut self.fx },
+            &mut Turn {
+                now: self.now,
+                fx: &mut self.fx,
+            },
             PARTITION,
             Offset(high_watermark),
         );
@@ -191,8 +232,17 @@ impl Bench {
 
     fn advance(&mut self, ms: u64) {
         self.now = self.now + Duration::from_millis(ms);
-        self.runtime.tick(&mut Turn { now: self.now, fx: &mut self.fx });
-        self.runtime.retry_reads(&mut Turn { now: self.now, fx: &mut self.fx }, &mut self.log);
+        self.runtime.tick(&mut Turn {
+            now: self.now,
+            fx: &mut self.fx,
+        });
+        self.runtime.retry_reads(
+            &mut Turn {
+                now: self.now,
+                fx: &mut self.fx,
+            },
+            &mut self.log,
+        );
     }
 
     fn ended(&mut self) -> Ended {
@@ -202,12 +252,20 @@ impl Bench {
     /// The state with all writes in flight.
     fn latest(&self) -> Vec<(&str, i64)> {
         let shard = self.runtime.shard(PARTITION).unwrap();
-        shard.kept.iter().map(|(name, number)| (name.as_str(), *number)).collect()
+        shard
+            .kept
+            .iter()
+            .map(|(name, number)| (name.as_str(), *number))
+            .collect()
     }
 
     fn committed(&mut self) -> Vec<(String, i64)> {
         let read = |shard: &Numbers, _: &_| {
-            shard.kept.iter().map(|(name, number)| (name.clone(), *number)).collect()
+            shard
+                .kept
+                .iter()
+                .map(|(name, number)| (name.clone(), *number))
+                .collect()
         };
         self.runtime.read(PARTITION, read).unwrap()
     }
@@ -222,10 +280,20 @@ fn the_next_write_sees_a_pending_one_and_reads_see_it_once_it_is_committed() {
     bench.append();
     assert_eq!((bench.ended(), bench.committed()), (vec![], vec![]));
     bench.commit(1);
-    assert_eq!((bench.ended(), bench.committed()), (vec![("first", Ok(()))], vec![("a".into(), 1)]));
-    assert_eq!(bench.latest(), [("a", 3)], "reading what is committed changed nothing");
+    assert_eq!(
+        (bench.ended(), bench.committed()),
+        (vec![("first", Ok(()))], vec![("a".into(), 1)])
+    );
+    assert_eq!(
+        bench.latest(),
+        [("a", 3)],
+        "reading what is committed changed nothing"
+    );
     bench.commit(2);
-    assert_eq!((bench.ended(), bench.committed()), (vec![("second", Ok(()))], vec![("a".into(), 3)]));
+    assert_eq!(
+        (bench.ended(), bench.committed()),
+        (vec![("second", Ok(()))], vec![("a".into(), 3)])
+    );
     assert_eq!(bench.runtime.next_deadline(), None);
 }
 
@@ -236,17 +304,34 @@ fn a_failed_write_is_undone_before_its_callback_runs() {
     bench.append();
     bench.commit(1);
     bench.ended();
-    bench.log.refuse.push_back(Some(ErrorCode::NotEnoughReplicas));
-    bench.runtime.on_shard(&mut Turn { now: bench.now, fx: &mut bench.fx }, PARTITION, |_, turn| {
-        turn.write(vec![Number("a".into(), None), Number("b".into(), Some(9)), Number("b".into(), Some(10))]);
-        turn.then(|shard, turn, written| {
-            assert_eq!(shard.kept, [("a".to_owned(), 1)].into());
-            assert_eq!(shard.undone, ["b", "b", "a"]);
-            turn.shared.push(("failed", written));
-        });
-    });
+    bench
+        .log
+        .refuse
+        .push_back(Some(ErrorCode::NotEnoughReplicas));
+    bench.runtime.on_shard(
+        &mut Turn {
+            now: bench.now,
+            fx: &mut bench.fx,
+        },
+        PARTITION,
+        |_, turn| {
+            turn.write(vec![
+                Number("a".into(), None),
+                Number("b".into(), Some(9)),
+                Number("b".into(), Some(10)),
+            ]);
+            turn.then(|shard, turn, written| {
+                assert_eq!(shard.kept, [("a".to_owned(), 1)].into());
+                assert_eq!(shard.undone, ["b", "b", "a"]);
+                turn.shared.push(("failed", written));
+            });
+        },
+    );
     bench.append();
-    assert_eq!(bench.ended(), [("failed", Err(ErrorCode::NotEnoughReplicas))]);
+    assert_eq!(
+        bench.ended(),
+        [("failed", Err(ErrorCode::NotEnoughReplicas))]
+    );
     assert_eq!(bench.latest(), [("a", 1)]);
 }
 
@@ -277,9 +362,22 @@ fn writes_lost_by_storage_fail_and_the_others_are_committed() {
     bench.add("c", 3, "lost too");
     bench.append();
     let (now, epoch) = (bench.now, bench.epoch);
-    bench.runtime.cut_back(&mut Turn { now, fx: &mut bench.fx }, PARTITION, epoch, Offset(1), &mut bench.log);
+    bench.runtime.cut_back(
+        &mut Turn {
+            now,
+            fx: &mut bench.fx,
+        },
+        PARTITION,
+        epoch,
+        Offset(1),
+        &mut bench.log,
+    );
     let lost = Err(ErrorCode::KafkaStorageError);
-    assert_eq!(bench.ended(), [("lost too", lost), ("lost", lost)], "the youngest first");
+    assert_eq!(
+        bench.ended(),
+        [("lost too", lost), ("lost", lost)],
+        "the youngest first"
+    );
     assert_eq!(bench.latest(), [("a", 1)]);
     bench.commit(1);
     assert_eq!(bench.ended(), [("kept", Ok(()))]);
@@ -298,22 +396,36 @@ fn a_partition_loads_despite_slow_and_failed_reads_and_serves_once_it_is_committ
     log.asked.clear();
 
     let mut bench = Bench::with(log);
-    assert_eq!(bench.runtime.check_serves(PARTITION), Err(ErrorCode::NotCoordinator));
+    assert_eq!(
+        bench.runtime.check_serves(PARTITION),
+        Err(ErrorCode::NotCoordinator)
+    );
     bench.elect();
     let loading = Err(ErrorCode::CoordinatorLoadInProgress);
     assert_eq!(bench.runtime.check_serves(PARTITION), loading);
     let found = bench.log.found(Offset(0));
     bench.runtime.read_done(
-        &mut Turn { now: bench.now, fx: &mut bench.fx },
+        &mut Turn {
+            now: bench.now,
+            fx: &mut bench.fx,
+        },
         PARTITION,
         Ok(found),
         &mut bench.log,
     );
-    assert_eq!(bench.log.asked, [Offset(0), Offset(1)], "the second read is refused");
+    assert_eq!(
+        bench.log.asked,
+        [Offset(0), Offset(1)],
+        "the second read is refused"
+    );
     bench.add("a", 100, "too early");
     bench.advance(200);
     assert_eq!(bench.log.asked.last(), Some(&Offset(3)));
-    assert_eq!(bench.runtime.check_serves(PARTITION), loading, "the last record is not committed");
+    assert_eq!(
+        bench.runtime.check_serves(PARTITION),
+        loading,
+        "the last record is not committed"
+    );
     bench.commit(3);
     assert_eq!(bench.runtime.check_serves(PARTITION), Ok(()));
     assert_eq!(bench.latest(), [("a", 6)]);
@@ -332,16 +444,46 @@ fn lost_leadership_fails_pending_writes_and_the_next_one_starts_from_the_log() {
     bench.add("a", 10, "appended");
     bench.append();
     bench.add("a", 100, "decided");
-    let read = |_: &Numbers, turn: &mut ShardTurn<'_, Numbers>, written| turn.shared.push(("read", written));
-    bench.runtime.read_stable(&mut Turn { now: bench.now, fx: &mut bench.fx }, PARTITION, read);
-    bench.runtime.on_shard(&mut Turn { now: bench.now, fx: &mut bench.fx }, PARTITION, |_, turn| {
-        turn.set_timer("timer", Duration::from_secs(1));
-    });
+    let read = |_: &Numbers, turn: &mut ShardTurn<'_, Numbers>, written| {
+        turn.shared.push(("read", written))
+    };
+    bench.runtime.read_stable(
+        &mut Turn {
+            now: bench.now,
+            fx: &mut bench.fx,
+        },
+        PARTITION,
+        read,
+    );
+    bench.runtime.on_shard(
+        &mut Turn {
+            now: bench.now,
+            fx: &mut bench.fx,
+        },
+        PARTITION,
+        |_, turn| {
+            turn.set_timer("timer", Duration::from_secs(1));
+        },
+    );
     bench.ended();
 
-    bench.runtime.resigned(&mut Turn { now: bench.now, fx: &mut bench.fx }, PARTITION);
-    let (deposed, moved) = (Err(ErrorCode::NotLeaderOrFollower), Err(ErrorCode::NotCoordinator));
-    let told = [("shard", moved), ("appended", deposed), ("decided", deposed), ("read", deposed)];
+    bench.runtime.resigned(
+        &mut Turn {
+            now: bench.now,
+            fx: &mut bench.fx,
+        },
+        PARTITION,
+    );
+    let (deposed, moved) = (
+        Err(ErrorCode::NotLeaderOrFollower),
+        Err(ErrorCode::NotCoordinator),
+    );
+    let told = [
+        ("shard", moved),
+        ("appended", deposed),
+        ("decided", deposed),
+        ("read", deposed),
+    ];
     assert_eq!(bench.ended(), told);
     assert_eq!(bench.runtime.next_deadline(), None);
     assert_eq!(bench.runtime.take_writes(), []);
@@ -353,7 +495,10 @@ fn lost_leadership_fails_pending_writes_and_the_next_one_starts_from_the_log() {
     bench.add("a", 1000, "again");
     bench.append();
     bench.commit(3);
-    assert_eq!((bench.ended(), bench.latest()), (vec![("again", Ok(()))], vec![("a", 1011)]));
+    assert_eq!(
+        (bench.ended(), bench.latest()),
+        (vec![("again", Ok(()))], vec![("a", 1011)])
+    );
 }
 
 #[test]
@@ -368,13 +513,25 @@ fn a_slow_write_is_answered_with_a_timeout_and_stays_in_flight() {
     assert_eq!(bench.committed(), []);
 
     // A read of the committed state also times out.
-    let read = |_: &Numbers, turn: &mut ShardTurn<'_, Numbers>, written| turn.shared.push(("read", written));
-    bench.runtime.read_stable(&mut Turn { now: bench.now, fx: &mut bench.fx }, PARTITION, read);
+    let read = |_: &Numbers, turn: &mut ShardTurn<'_, Numbers>, written| {
+        turn.shared.push(("read", written))
+    };
+    bench.runtime.read_stable(
+        &mut Turn {
+            now: bench.now,
+            fx: &mut bench.fx,
+        },
+        PARTITION,
+        read,
+    );
     assert_eq!(bench.ended(), []);
     bench.advance(WRITE_TIMEOUT.as_millis() as u64);
     assert_eq!(bench.ended(), [("read", timed_out)]);
     bench.commit(1);
-    assert_eq!((bench.ended(), bench.committed()), (vec![], vec![("a".into(), 1)]));
+    assert_eq!(
+        (bench.ended(), bench.committed()),
+        (vec![], vec![("a".into(), 1)])
+    );
 }
 
 #[test]
@@ -382,7 +539,10 @@ fn a_stable_read_sees_the_writes_before_it_and_none_after() {
     let mut bench = Bench::new();
     bench.add("a", 1, "before");
     bench.runtime.read_stable(
-        &mut Turn { now: bench.now, fx: &mut bench.fx },
+        &mut Turn {
+            now: bench.now,
+            fx: &mut bench.fx,
+        },
         PARTITION,
         |shard, turn, written| {
             assert_eq!(shard.kept, [("a".to_owned(), 1)].into());
@@ -400,13 +560,20 @@ fn a_stable_read_sees_the_writes_before_it_and_none_after() {
 fn timers_can_be_restarted_cancelled_and_postponed() {
     let mut bench = Bench::new();
     let second = Duration::from_secs(1);
-    bench.runtime.on_shard(&mut Turn { now: bench.now, fx: &mut bench.fx }, PARTITION, |_, turn| {
-        turn.set_timer("anew", second);
-        turn.set_timer("cancelled", second);
-        turn.set_timer("once", second);
-        turn.set_timer("anew", second * 3);
-        turn.cancel_timer(&"cancelled");
-    });
+    bench.runtime.on_shard(
+        &mut Turn {
+            now: bench.now,
+            fx: &mut bench.fx,
+        },
+        PARTITION,
+        |_, turn| {
+            turn.set_timer("anew", second);
+            turn.set_timer("cancelled", second);
+            turn.set_timer("once", second);
+            turn.set_timer("anew", second * 3);
+            turn.cancel_timer(&"cancelled");
+        },
+    );
     bench.runtime.time_jumped(second);
     bench.advance(1999);
     assert_eq!(bench.ended(), []);
@@ -420,9 +587,16 @@ fn timers_can_be_restarted_cancelled_and_postponed() {
 fn a_turn_without_writes_waits_for_the_writes_that_it_has_seen() {
     let mut bench = Bench::new();
     let look = |bench: &mut Bench| {
-        bench.runtime.on_shard(&mut Turn { now: bench.now, fx: &mut bench.fx }, PARTITION, |_, turn| {
-            turn.then(|_, turn, written| turn.shared.push(("look", written)));
-        });
+        bench.runtime.on_shard(
+            &mut Turn {
+                now: bench.now,
+                fx: &mut bench.fx,
+            },
+            PARTITION,
+            |_, turn| {
+                turn.then(|_, turn, written| turn.shared.push(("look", written)));
+            },
+        );
         bench.ended()
     };
     assert_eq!(look(&mut bench), [("look", Ok(()))]);
@@ -432,13 +606,19 @@ fn a_turn_without_writes_waits_for_the_writes_that_it_has_seen() {
     for _ in 0..2 {
         assert_eq!(look(&mut bench), []);
         bench.advance(WRITE_TIMEOUT.as_millis() as u64);
-        assert_eq!(bench.ended().last(), Some(&("look", Err(ErrorCode::RequestTimedOut))));
+        assert_eq!(
+            bench.ended().last(),
+            Some(&("look", Err(ErrorCode::RequestTimedOut)))
+        );
     }
     look(&mut bench);
     bench.commit(1);
     assert_eq!(bench.ended(), [("look", Ok(()))]);
 
-    bench.log.refuse.push_back(Some(ErrorCode::InvalidProducerEpoch));
+    bench
+        .log
+        .refuse
+        .push_back(Some(ErrorCode::InvalidProducerEpoch));
     bench.add("a", 1, "refused");
     look(&mut bench);
     bench.append();

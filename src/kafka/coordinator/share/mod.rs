@@ -51,7 +51,11 @@ pub struct ShareKey {
 impl fmt::Display for ShareKey {
     /// The key with which FindCoordinator finds the coordinator.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}:{}", self.group, self.log.topic_id, self.log.partition)
+        write!(
+            f,
+            "{}:{}:{}",
+            self.group, self.log.topic_id, self.log.partition
+        )
     }
 }
 
@@ -72,7 +76,13 @@ pub struct ShareState {
 
 impl Default for ShareState {
     fn default() -> Self {
-        Self { epoch: 0, leader_epoch: -1, start: -1, finished: 0, batches: Vec::new() }
+        Self {
+            epoch: 0,
+            leader_epoch: -1,
+            start: -1,
+            finished: 0,
+            batches: Vec::new(),
+        }
     }
 }
 
@@ -94,7 +104,10 @@ impl ShareCoordinator {
     pub fn new(config: &BrokerConfig) -> Self {
         let partitions = config.value("share.coordinator.state.topic.num.partitions");
         let partitions = partitions.and_then(|count| count.parse().ok()).unwrap_or(1);
-        Self::leading_nothing(Shared { write_timeout: config.request_timeout(), partitions })
+        Self::leading_nothing(Shared {
+            write_timeout: config.request_timeout(),
+            partitions,
+        })
     }
 
     /// Sets the number of partitions of `__share_group_state`, once it exists.

@@ -12,9 +12,11 @@ use tabmq_protocol::messages::read_share_group_state_response::{
 use tabmq_protocol::messages::{
     DeleteShareGroupStateRequest, DeleteShareGroupStateResponse, InitializeShareGroupStateRequest,
     InitializeShareGroupStateResponse, ReadShareGroupStateRequest, ReadShareGroupStateResponse,
-    ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse, WriteShareGroupStateRequest,
-    WriteShareGroupStateResponse, delete_share_group_state_response as deleted,
-    initialize_share_group_state_response as initialized, read_share_group_state_summary_response as summary,
+    ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse,
+    WriteShareGroupStateRequest, WriteShareGroupStateResponse,
+    delete_share_group_state_response as deleted,
+    initialize_share_group_state_response as initialized,
+    read_share_group_state_summary_response as summary,
     write_share_group_state_response as written,
 };
 use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, ShareRequest};
@@ -22,8 +24,14 @@ use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, ShareRequest};
 use super::{ShardTurn, ShareCoordinator, ShareKey, ShareState};
 
 fn key(group: &str, topic: uuid::Uuid, partition: i32) -> ShareKey {
-    let log = LogId { topic_id: TopicId(topic), partition: PartitionIndex(partition) };
-    ShareKey { group: group.to_owned(), log }
+    let log = LogId {
+        topic_id: TopicId(topic),
+        partition: PartitionIndex(partition),
+    };
+    ShareKey {
+        group: group.to_owned(),
+        log,
+    }
 }
 
 /// Answers when the writes of this turn are committed.
@@ -57,15 +65,28 @@ macro_rules! keys {
 
 impl ShareCoordinator {
     /// Serves a request, or refuses it if one of its partitions does not exist.
-    pub fn handle(&mut self, request: ShareRequest, call: Call<'_>, exists: &dyn Fn(LogId) -> bool) {
+    pub fn handle(
+        &mut self,
+        request: ShareRequest,
+        call: Call<'_>,
+        exists: &dyn Fn(LogId) -> bool,
+    ) {
         // `partition_of` has the error for a negative number.
         let is_unknown = |topic, index| {
-            index >= 0 && !exists(LogId { topic_id: TopicId(topic), partition: PartitionIndex(index) })
+            index >= 0
+                && !exists(LogId {
+                    topic_id: TopicId(topic),
+                    partition: PartitionIndex(index),
+                })
         };
         macro_rules! refuse_unknown {
             ($request:expr, $error:ident) => {
                 for topic in &$request.topics {
-                    if topic.partitions.iter().any(|asked| is_unknown(topic.topic_id, asked.partition)) {
+                    if topic
+                        .partitions
+                        .iter()
+                        .any(|asked| is_unknown(topic.topic_id, asked.partition))
+                    {
                         return call.reply($request.refuse(0, ErrorCode::$error, ""));
                     }
                 }
@@ -74,8 +95,12 @@ impl ShareCoordinator {
         match &request {
             ShareRequest::ReadShareGroupState(asked) => refuse_unknown!(asked, InvalidRequest),
             ShareRequest::WriteShareGroupState(asked) => refuse_unknown!(asked, InvalidRequest),
-            ShareRequest::InitializeShareGroupState(asked) => refuse_unknown!(asked, UnknownTopicOrPartition),
-            ShareRequest::DeleteShareGroupState(asked) => refuse_unknown!(asked, UnknownTopicOrPartition),
+            ShareRequest::InitializeShareGroupState(asked) => {
+                refuse_unknown!(asked, UnknownTopicOrPartition)
+            }
+            ShareRequest::DeleteShareGroupState(asked) => {
+                refuse_unknown!(asked, UnknownTopicOrPartition)
+            }
             ShareRequest::ReadShareGroupStateSummary(asked) => {
                 refuse_unknown!(asked, UnknownTopicOrPartition)
             }
@@ -87,41 +112,57 @@ impl ShareCoordinator {
     fn partition_of_all(&self, keys: &SortedSet<ShareKey>) -> Result<PartitionIndex, ErrorCode> {
         let mut all = keys.iter().map(|key| self.partition_of(key));
         let first = all.next().unwrap_or(Err(ErrorCode::InvalidRequest))?;
-        if all.all(|other| other == Ok(first)) { Ok(first) } else { Err(ErrorCode::InvalidRequest) }
+        if all.all(|other| other == Ok(first)) {
+            Ok(first)
+        } else {
+            Err(ErrorCode::InvalidRequest)
+        }
     }
 }
 
 impl Serve<ReadShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
     fn serve(&mut self, request: ReadShareGroupStateRequest, call: Call<'_>) {
-        let one = request.topics.first().and_then(|topic| Some((topic.topic_id, topic.partitions.first()?)));
+        let one = request
+            .topics
+            .first()
+            .and_then(|topic| Some((topic.topic_id, topic.partitions.first()?)));
         let Some((topic_id, asked)) = one else {
             return call.reply(ReadShareGroupStateResponse::default());
         };
-        let (key, epoch, index) =
-            (key(&request.group_id, topic_id, asked.partition), asked.leader_epoch, asked.partition);
+        let (key, epoch, index) = (
+            key(&request.group_id, topic_id, asked.partition),
+            asked.leader_epoch,
+            asked.partition,
+        );
         let partition = match self.partition_of(&key) {
             Ok(partition) => partition,
             Err(error) => return call.reply(request.refuse(0, error, "")),
         };
-        let Call { mut turn, token, .. } = call;
-        self.on_shard(&mut turn, partition, |shard, turn| match shard.read(turn, &key, epoch) {
-            Err(error) => turn.reply(token, request.refuse(0, error, "")),
-            Ok(state) => {
-                let batches = state.batches.iter().map(|batch| {
-                    StateBatch::default()
-                        .with_first_offset(batch.first)
-                        .with_last_offset(batch.last)
-                        .with_delivery_state(batch.state)
-                        .with_delivery_count(batch.deliveries)
-                });
-                let result = PartitionResult::default()
-                    .with_partition(index)
-                    .with_state_epoch(state.epoch)
-                    .with_start_offset(state.start)
-                    .with_state_batches(batches.collect());
-                let topic = ReadStateResult::default().with_topic_id(topic_id).with_partitions(vec![result]);
-                let response = ReadShareGroupStateResponse::default().with_results(vec![topic]);
-                answer(turn, token, request, response);
+        let Call {
+            mut turn, token, ..
+        } = call;
+        self.on_shard(&mut turn, partition, |shard, turn| {
+            match shard.read(turn, &key, epoch) {
+                Err(error) => turn.reply(token, request.refuse(0, error, "")),
+                Ok(state) => {
+                    let batches = state.batches.iter().map(|batch| {
+                        StateBatch::default()
+                            .with_first_offset(batch.first)
+                            .with_last_offset(batch.last)
+                            .with_delivery_state(batch.state)
+                            .with_delivery_count(batch.deliveries)
+                    });
+                    let result = PartitionResult::default()
+                        .with_partition(index)
+                        .with_state_epoch(state.epoch)
+                        .with_start_offset(state.start)
+                        .with_state_batches(batches.collect());
+                    let topic = ReadStateResult::default()
+                        .with_topic_id(topic_id)
+                        .with_partitions(vec![result]);
+                    let response = ReadShareGroupStateResponse::default().with_results(vec![topic]);
+                    answer(turn, token, request, response);
+                }
             }
         });
     }
@@ -129,13 +170,17 @@ impl Serve<ReadShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
 
 impl Serve<WriteShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
     fn serve(&mut self, request: WriteShareGroupStateRequest, call: Call<'_>) {
-        let one = request.topics.first().and_then(|topic| Some((topic.topic_id, topic.partitions.first()?)));
+        let one = request
+            .topics
+            .first()
+            .and_then(|topic| Some((topic.topic_id, topic.partitions.first()?)));
         let Some((topic_id, asked)) = one else {
             return call.reply(WriteShareGroupStateResponse::default());
         };
         let result = written::PartitionResult::default().with_partition(asked.partition);
-        let topic =
-            written::WriteStateResult::default().with_topic_id(topic_id).with_partitions(vec![result]);
+        let topic = written::WriteStateResult::default()
+            .with_topic_id(topic_id)
+            .with_partitions(vec![result]);
         let done = WriteShareGroupStateResponse::default().with_results(vec![topic]);
         let key = key(&request.group_id, topic_id, asked.partition);
         let batches = asked.state_batches.iter().map(|batch| super::StateBatch {
@@ -155,10 +200,14 @@ impl Serve<WriteShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
             Ok(partition) => partition,
             Err(error) => return call.reply(request.refuse(0, error, "")),
         };
-        let Call { mut turn, token, .. } = call;
-        self.on_shard(&mut turn, partition, |shard, turn| match shard.write(turn, &key, state) {
-            Err(error) => turn.reply(token, request.refuse(0, error, "")),
-            Ok(()) => answer(turn, token, request, done),
+        let Call {
+            mut turn, token, ..
+        } = call;
+        self.on_shard(&mut turn, partition, |shard, turn| {
+            match shard.write(turn, &key, state) {
+                Err(error) => turn.reply(token, request.refuse(0, error, "")),
+                Ok(()) => answer(turn, token, request, done),
+            }
         });
     }
 }
@@ -167,8 +216,8 @@ impl Serve<DeleteShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
     fn serve(&mut self, request: DeleteShareGroupStateRequest, call: Call<'_>) {
         let topics = request.topics.iter().map(|topic| {
             let partitions = topic.partitions.iter();
-            let results =
-                partitions.map(|asked| deleted::PartitionResult::default().with_partition(asked.partition));
+            let results = partitions
+                .map(|asked| deleted::PartitionResult::default().with_partition(asked.partition));
             deleted::DeleteStateResult::default()
                 .with_topic_id(topic.topic_id)
                 .with_partitions(results.collect())
@@ -179,7 +228,9 @@ impl Serve<DeleteShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
             Ok(partition) => partition,
             Err(error) => return call.reply(request.refuse(0, error, "")),
         };
-        let Call { mut turn, token, .. } = call;
+        let Call {
+            mut turn, token, ..
+        } = call;
         self.on_shard(&mut turn, partition, |shard, turn| {
             shard.delete(turn, |key| keys.contains(key));
             answer(turn, token, request, done);
@@ -193,18 +244,22 @@ impl Serve<InitializeShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator 
             Ok(partition) => partition,
             Err(error) => return call.reply(request.refuse(0, error, "")),
         };
-        let Call { mut turn, token, .. } = call;
+        let Call {
+            mut turn, token, ..
+        } = call;
         self.on_shard(&mut turn, partition, |shard, turn| {
             let mut results = Vec::new();
             for topic in &request.topics {
                 let partitions = topic.partitions.iter().map(|asked| {
                     let key = key(&request.group_id, topic.topic_id, asked.partition);
-                    let result = shard.initialize(turn, &key, asked.state_epoch, asked.start_offset);
+                    let result =
+                        shard.initialize(turn, &key, asked.state_epoch, asked.start_offset);
                     initialized::PartitionResult::default()
                         .with_partition(asked.partition)
                         .with_error_code(code_of(result.err()))
                 });
-                let result = initialized::InitializeStateResult::default().with_topic_id(topic.topic_id);
+                let result =
+                    initialized::InitializeStateResult::default().with_topic_id(topic.topic_id);
                 results.push(result.with_partitions(partitions.collect()));
             }
             let done = InitializeShareGroupStateResponse::default().with_results(results);
@@ -219,12 +274,18 @@ impl Serve<ReadShareGroupStateSummaryRequest, Call<'_>, ()> for ShareCoordinator
             Ok(partition) => partition,
             Err(error) => return call.reply(request.refuse(0, error, "")),
         };
-        let Call { mut turn, token, .. } = call;
+        let Call {
+            mut turn, token, ..
+        } = call;
         self.on_shard(&mut turn, partition, |shard, turn| {
             let topics = request.topics.iter().map(|topic| {
                 let partitions = topic.partitions.iter().map(|asked| {
-                    let state = shard.states.get(&key(&request.group_id, topic.topic_id, asked.partition));
-                    let result = summary::PartitionResult::default().with_partition(asked.partition);
+                    let state =
+                        shard
+                            .states
+                            .get(&key(&request.group_id, topic.topic_id, asked.partition));
+                    let result =
+                        summary::PartitionResult::default().with_partition(asked.partition);
                     match state {
                         None => result.with_start_offset(-1),
                         Some(state) => result
@@ -238,7 +299,8 @@ impl Serve<ReadShareGroupStateSummaryRequest, Call<'_>, ()> for ShareCoordinator
                     .with_topic_id(topic.topic_id)
                     .with_partitions(partitions.collect())
             });
-            let found = ReadShareGroupStateSummaryResponse::default().with_results(topics.collect());
+            let found =
+                ReadShareGroupStateSummaryResponse::default().with_results(topics.collect());
             turn.reply(token, found);
         });
     }

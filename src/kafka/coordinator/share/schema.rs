@@ -59,9 +59,21 @@ impl ShareRecord {
             return None;
         }
         let key: ShareSnapshotKey = decode_numbered(key.clone(), KEY_TYPE)?;
-        let log = LogId { topic_id: TopicId(key.topic_id), partition: PartitionIndex(key.partition) };
-        let key = ShareKey { group: key.group_id.to_string(), log };
-        let Some(value) = value else { return Some(ShareRecord { key, value: None, written_at: 0 }) };
+        let log = LogId {
+            topic_id: TopicId(key.topic_id),
+            partition: PartitionIndex(key.partition),
+        };
+        let key = ShareKey {
+            group: key.group_id.to_string(),
+            log,
+        };
+        let Some(value) = value else {
+            return Some(ShareRecord {
+                key,
+                value: None,
+                written_at: 0,
+            });
+        };
         let value: ShareSnapshotValue = decode_numbered(value.clone(), VALUE_VERSION)?;
         let batches = value.state_batches.into_iter().map(|batch| StateBatch {
             first: batch.first_offset,
@@ -76,7 +88,11 @@ impl ShareRecord {
             finished: value.delivery_complete_count,
             batches: batches.collect(),
         };
-        Some(ShareRecord { key, value: Some(state), written_at: value.write_timestamp })
+        Some(ShareRecord {
+            key,
+            value: Some(state),
+            written_at: value.write_timestamp,
+        })
     }
 }
 
@@ -86,15 +102,39 @@ mod tests {
 
     #[test]
     fn records_are_read_as_they_were_written() {
-        let log = LogId { topic_id: TopicId(uuid::Uuid::from_u128(7)), partition: PartitionIndex(3) };
-        let key = ShareKey { group: "g".into(), log };
-        let batches = vec![StateBatch { first: 5, last: 9, state: 2, deliveries: 1 }];
-        let state = ShareState { epoch: 2, leader_epoch: 4, start: 5, finished: 5, batches };
+        let log = LogId {
+            topic_id: TopicId(uuid::Uuid::from_u128(7)),
+            partition: PartitionIndex(3),
+        };
+        let key = ShareKey {
+            group: "g".into(),
+            log,
+        };
+        let batches = vec![StateBatch {
+            first: 5,
+            last: 9,
+            state: 2,
+            deliveries: 1,
+        }];
+        let state = ShareState {
+            epoch: 2,
+            leader_epoch: 4,
+            start: 5,
+            finished: 5,
+            batches,
+        };
         for (value, written_at) in [(Some(state), 1000), (None, 0)] {
-            let record = ShareRecord { key: key.clone(), value, written_at };
+            let record = ShareRecord {
+                key: key.clone(),
+                value,
+                written_at,
+            };
             let (key, value) = record.encode();
             assert_eq!(ShareRecord::decode(&key, value.as_ref()), Some(record));
-            assert_eq!(ShareRecord::decode(&key.slice(..key.len() - 1), value.as_ref()), None);
+            assert_eq!(
+                ShareRecord::decode(&key.slice(..key.len() - 1), value.as_ref()),
+                None
+            );
         }
     }
 }

@@ -38,7 +38,11 @@ impl runtime::Shard for Shard {
             Some(value) => self.states.insert(key.clone(), value.clone()),
             None => self.states.remove(key),
         };
-        ShareRecord { key: key.clone(), value: before, written_at: 0 }
+        ShareRecord {
+            key: key.clone(),
+            value: before,
+            written_at: 0,
+        }
     }
 
     fn undo(&mut self, undo: ShareRecord) {
@@ -70,7 +74,14 @@ impl Shard {
             return Err(ErrorCode::FencedLeaderEpoch);
         }
         if state.leader_epoch < epoch {
-            self.put(turn, key, ShareState { leader_epoch: epoch, ..state.clone() });
+            self.put(
+                turn,
+                key,
+                ShareState {
+                    leader_epoch: epoch,
+                    ..state.clone()
+                },
+            );
         }
         Ok(state)
     }
@@ -108,21 +119,39 @@ impl Shard {
             return Err(ErrorCode::FencedStateEpoch);
         }
         let leader_epoch = before.map_or(-1, |before| before.leader_epoch);
-        self.put(turn, key, ShareState { epoch, leader_epoch, start, ..ShareState::default() });
+        self.put(
+            turn,
+            key,
+            ShareState {
+                epoch,
+                leader_epoch,
+                start,
+                ..ShareState::default()
+            },
+        );
         Ok(())
     }
 
     fn put(&self, turn: &mut ShardTurn<'_>, key: &ShareKey, state: ShareState) {
         let written_at = turn.date().as_timestamp();
-        turn.write(vec![ShareRecord { key: key.clone(), value: Some(state), written_at }]);
+        turn.write(vec![ShareRecord {
+            key: key.clone(),
+            value: Some(state),
+            written_at,
+        }]);
     }
 
     /// Deletes states.
     pub(super) fn delete(&self, turn: &mut ShardTurn<'_>, gone: impl Fn(&ShareKey) -> bool) {
         let written_at = turn.date().as_timestamp();
         let records = self.states.keys().filter(|key| gone(key));
-        let records: Vec<ShareRecord> =
-            records.map(|key| ShareRecord { key: key.clone(), value: None, written_at }).collect();
+        let records: Vec<ShareRecord> = records
+            .map(|key| ShareRecord {
+                key: key.clone(),
+                value: None,
+                written_at,
+            })
+            .collect();
         if !records.is_empty() {
             turn.write(records);
         }
@@ -130,5 +159,9 @@ impl Shard {
 }
 
 fn check_epoch(epoch: i32) -> Result<(), ErrorCode> {
-    if epoch < 0 { Err(ErrorCode::InvalidRequest) } else { Ok(()) }
+    if epoch < 0 {
+        Err(ErrorCode::InvalidRequest)
+    } else {
+        Ok(())
+    }
 }

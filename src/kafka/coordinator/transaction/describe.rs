@@ -36,7 +36,9 @@ impl TransactionCoordinator {
             return Err(ErrorCode::InvalidRequest);
         }
         let partition = self.partition_of(id)?;
-        let found = self.read(partition, |shard, _| shard.transactions.get(id.as_str()).cloned());
+        let found = self.read(partition, |shard, _| {
+            shard.transactions.get(id.as_str()).cloned()
+        });
         found.flatten().ok_or(ErrorCode::TransactionalIdNotFound)
     }
 }
@@ -44,11 +46,16 @@ impl TransactionCoordinator {
 fn described(state: TransactionState, txn: &Transaction) -> TransactionState {
     let mut topics: Vec<TopicData> = Vec::new();
     for tp in txn.partitions.iter() {
-        match topics.last_mut().filter(|topic| topic.topic.as_str() == tp.topic.as_str()) {
+        match topics
+            .last_mut()
+            .filter(|topic| topic.topic.as_str() == tp.topic.as_str())
+        {
             Some(topic) => topic.partitions.push(tp.partition.0),
             None => topics.push(
                 TopicData::default()
-                    .with_topic(messages::TopicName(StrBytes::from_string(tp.topic.to_string())))
+                    .with_topic(messages::TopicName(StrBytes::from_string(
+                        tp.topic.to_string(),
+                    )))
                     .with_partitions(vec![tp.partition.0]),
             ),
         }
@@ -66,21 +73,31 @@ impl Serve<ListTransactionsRequest, Call<'_>, ()> for TransactionCoordinator {
     fn serve(&mut self, request: ListTransactionsRequest, call: Call<'_>) {
         let response = ListTransactionsResponse::default();
         let partitions = self.led();
-        if partitions.iter().any(|partition| !self.is_active(*partition)) {
-            return call.reply(response.with_error_code(ErrorCode::CoordinatorLoadInProgress.code()));
+        if partitions
+            .iter()
+            .any(|partition| !self.is_active(*partition))
+        {
+            return call
+                .reply(response.with_error_code(ErrorCode::CoordinatorLoadInProgress.code()));
         }
-        let (known, unknown): (Vec<_>, Vec<_>) =
-            request.state_filters.into_iter().partition(|name| Status::named(name).is_some());
+        let (known, unknown): (Vec<_>, Vec<_>) = request
+            .state_filters
+            .into_iter()
+            .partition(|name| Status::named(name).is_some());
         let now = call.turn.date().as_timestamp();
-        let pattern = request.transactional_id_pattern.filter(|pattern| !pattern.is_empty());
+        let pattern = request
+            .transactional_id_pattern
+            .filter(|pattern| !pattern.is_empty());
         let producers: SortedSet<i64> = request.producer_id_filters.iter().map(|id| id.0).collect();
         let statuses: SortedSet<&str> = known.iter().map(StrBytes::as_str).collect();
         let wanted = |txn: &Transaction| {
-            let of_state = known.is_empty() && unknown.is_empty() || statuses.contains(txn.status.name());
+            let of_state =
+                known.is_empty() && unknown.is_empty() || statuses.contains(txn.status.name());
             let of_producer = producers.is_empty() || producers.contains(&txn.producer_id.0);
             // As in Kafka, an id that never had a transaction counts as one since 1970.
             let began = txn.started_at.unwrap_or(-1);
-            let long = request.duration_filter < 0 || now.saturating_sub(began) > request.duration_filter;
+            let long =
+                request.duration_filter < 0 || now.saturating_sub(began) > request.duration_filter;
             of_state && of_producer && long
         };
         let mut states = Vec::new();
@@ -99,10 +116,15 @@ impl Serve<ListTransactionsRequest, Call<'_>, ()> for TransactionCoordinator {
             let matching = Matcher::new(&pattern)
                 .and_then(|matcher| matcher.filter(states, |state| &state.transactional_id));
             let Ok(matching) = matching else {
-                return call.reply(response.with_error_code(ErrorCode::InvalidRegularExpression.code()));
+                return call
+                    .reply(response.with_error_code(ErrorCode::InvalidRegularExpression.code()));
             };
             states = matching;
         }
-        call.reply(response.with_unknown_state_filters(unknown).with_transaction_states(states));
+        call.reply(
+            response
+                .with_unknown_state_filters(unknown)
+                .with_transaction_states(states),
+        );
     }
 }

@@ -11,7 +11,12 @@ use crate::runtime::partition_for;
 /// A trait, so that the released `TransactionCoordinator` gets no new method.
 pub trait ProducerHosts {
     /// Serves InitProducerId for a producer that can't outlive `host`.
-    fn init_producer(&mut self, request: InitProducerIdRequest, call: Call<'_>, host: Option<String>);
+    fn init_producer(
+        &mut self,
+        request: InitProducerIdRequest,
+        call: Call<'_>,
+        host: Option<String>,
+    );
 
     /// The host of the producer that has this transactional id.
     fn host_of(&self, id: &str) -> Option<&str>;
@@ -21,7 +26,12 @@ pub trait ProducerHosts {
 }
 
 impl ProducerHosts for TransactionCoordinator {
-    fn init_producer(&mut self, request: InitProducerIdRequest, call: Call<'_>, host: Option<String>) {
+    fn init_producer(
+        &mut self,
+        request: InitProducerIdRequest,
+        call: Call<'_>,
+        host: Option<String>,
+    ) {
         self.init(request, call, host);
     }
 
@@ -33,7 +43,9 @@ impl ProducerHosts for TransactionCoordinator {
     fn set_ended_hosts(&mut self, turn: &mut Turn<'_>, hosts: SortedSet<String>) {
         self.shared.ended_hosts = hosts;
         for partition in self.led() {
-            self.on_shard(turn, partition, |shard, turn| shard.time_out_abandoned(turn));
+            self.on_shard(turn, partition, |shard, turn| {
+                shard.time_out_abandoned(turn)
+            });
         }
     }
 }

@@ -122,7 +122,8 @@ impl TransactionCoordinator {
     /// A coordinator without partitions.
     pub fn new(config: &BrokerConfig) -> Self {
         let settings = Settings {
-            timeout_max_ms: i32::try_from(config.transaction_max_timeout().as_millis()).unwrap_or(i32::MAX),
+            timeout_max_ms: i32::try_from(config.transaction_max_timeout().as_millis())
+                .unwrap_or(i32::MAX),
             expiry: config.transactional_id_expiration(),
             expiry_interval: config.transaction_remove_expired_interval(),
             write_timeout: config.request_timeout(),
@@ -141,7 +142,11 @@ impl TransactionCoordinator {
 
     /// Sets the numbers of partitions of `__transaction_state` and `__consumer_offsets`, once they exist.
     pub fn set_partitions(&mut self, own: Option<usize>, offsets: Option<usize>) {
-        let Shared { partitions, offsets_partitions, .. } = &mut self.shared;
+        let Shared {
+            partitions,
+            offsets_partitions,
+            ..
+        } = &mut self.shared;
         *partitions = own.unwrap_or(*partitions).max(1);
         *offsets_partitions = offsets.unwrap_or(*offsets_partitions).max(1);
     }
@@ -170,14 +175,21 @@ impl TransactionCoordinator {
         id: &str,
         producer: (ProducerId, ProducerEpoch),
     ) {
-        self.on_shard(turn, coordinator, |shard, turn| shard.markers_written(turn, id, producer));
+        self.on_shard(turn, coordinator, |shard, turn| {
+            shard.markers_written(turn, id, producer)
+        });
         self.linger(turn.now + COMPLETE_LINGER);
     }
 
     /// True while the markers of this id's transaction are being written.
     pub fn is_ending(&self, id: &str) -> bool {
-        let shard = self.partition_of(id).ok().and_then(|partition| self.shard(partition));
-        shard.and_then(|shard| shard.transactions.get(id)).is_some_and(|txn| txn.status.is_prepared())
+        let shard = self
+            .partition_of(id)
+            .ok()
+            .and_then(|partition| self.shard(partition));
+        shard
+            .and_then(|shard| shard.transactions.get(id))
+            .is_some_and(|txn| txn.status.is_prepared())
     }
 
     /// The partition that has `id`, or the reason why this broker does not serve it.
@@ -225,5 +237,7 @@ pub fn fence_producer(
     transactional_id: &str,
 ) {
     let partition = partition_for(transactional_id, transactions.shared.partitions);
-    transactions.on_shard(turn, partition, |shard, turn| shard.fence(turn, transactional_id.to_owned()));
+    transactions.on_shard(turn, partition, |shard, turn| {
+        shard.fence(turn, transactional_id.to_owned())
+    });
 }

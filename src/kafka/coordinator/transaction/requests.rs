@@ -19,7 +19,8 @@ use tabmq_protocol::messages::add_partitions_to_txn_response::{
 };
 use tabmq_protocol::messages::{
     self, AddOffsetsToTxnRequest, AddOffsetsToTxnResponse, AddPartitionsToTxnRequest,
-    AddPartitionsToTxnResponse, EndTxnRequest, EndTxnResponse, InitProducerIdRequest, InitProducerIdResponse,
+    AddPartitionsToTxnResponse, EndTxnRequest, EndTxnResponse, InitProducerIdRequest,
+    InitProducerIdResponse,
 };
 use tabmq_protocol::{ErrorCode, Serve};
 
@@ -38,7 +39,9 @@ const ONE_EPOCH: i16 = 0;
 /// The error in a response of `version`. `fenced_version`: the first one that has PRODUCER_FENCED.
 fn told(error: ErrorCode, version: i16, fenced_version: i16) -> i16 {
     match error {
-        ErrorCode::ProducerFenced if version < fenced_version => ErrorCode::InvalidProducerEpoch.code(),
+        ErrorCode::ProducerFenced if version < fenced_version => {
+            ErrorCode::InvalidProducerEpoch.code()
+        }
         other => other.code(),
     }
 }
@@ -83,17 +86,29 @@ impl Serve<InitProducerIdRequest, Call<'_>, ()> for TransactionCoordinator {
 
 impl TransactionCoordinator {
     /// Serves InitProducerId. `host` replaces that of the id's last producer.
-    pub(super) fn init(&mut self, request: InitProducerIdRequest, mut call: Call<'_>, host: Option<String>) {
+    pub(super) fn init(
+        &mut self,
+        request: InitProducerIdRequest,
+        mut call: Call<'_>,
+        host: Option<String>,
+    ) {
         let (token, version) = (call.token, call.version);
-        let id = request.transactional_id.as_ref().map(|id| id.to_string()).unwrap_or_default();
+        let id = request
+            .transactional_id
+            .as_ref()
+            .map(|id| id.to_string())
+            .unwrap_or_default();
         let timeout_ms = request.transaction_timeout_ms;
         if timeout_ms <= 0 || timeout_ms > self.shared.settings.timeout_max_ms {
-            let error =
-                if id.is_empty() { ErrorCode::InvalidRequest } else { ErrorCode::InvalidTransactionTimeout };
+            let error = if id.is_empty() {
+                ErrorCode::InvalidRequest
+            } else {
+                ErrorCode::InvalidTransactionTimeout
+            };
             return call.reply(refused(error, version));
         }
-        let expected =
-            (request.producer_id.0 != -1).then(|| producer((request.producer_id, request.producer_epoch)));
+        let expected = (request.producer_id.0 != -1)
+            .then(|| producer((request.producer_id, request.producer_epoch)));
         let served = self.on_transaction(&mut call.turn, &id, |shard, turn| {
             let (known, now) = (shard.transactions.get(&id), turn.date().as_timestamp());
             let decided = turn
@@ -143,8 +158,15 @@ impl Serve<EndTxnRequest, Call<'_>, ()> for TransactionCoordinator {
                 .with_producer_epoch(-1)
         };
         let served = self.on_transaction(&mut call.turn, &id, |shard, turn| {
-            let txn = shard.transactions.get(&id).ok_or(ErrorCode::InvalidProducerIdMapping)?;
-            let client = if version >= END_WITH_EPOCH_VERSION { EPOCH_PER_TRANSACTION } else { ONE_EPOCH };
+            let txn = shard
+                .transactions
+                .get(&id)
+                .ok_or(ErrorCode::InvalidProducerIdMapping)?;
+            let client = if version >= END_WITH_EPOCH_VERSION {
+                EPOCH_PER_TRANSACTION
+            } else {
+                ONE_EPOCH
+            };
             let now = turn.date().as_timestamp();
             let decided = turn
                 .shared
@@ -188,7 +210,10 @@ impl TransactionCoordinator {
     ) -> Result<(), ErrorCode> {
         let mut then = Some(then);
         self.on_transaction(turn, id, |shard, turn| {
-            let txn = shard.transactions.get(id).ok_or(ErrorCode::InvalidProducerIdMapping)?;
+            let txn = shard
+                .transactions
+                .get(id)
+                .ok_or(ErrorCode::InvalidProducerIdMapping)?;
             if let Some(next) = txn.add(from, partitions, version, turn.date().as_timestamp())?
                 && let Some(then) = then.take()
             {
@@ -219,14 +244,23 @@ impl TransactionCoordinator {
         }
         let partition = self.partition_of(id)?;
         // The next coordinator may not know of a partition whose write is in flight, and would write no marker to it.
-        let committed = self.read(partition, |shard, _| shard.transactions.get(id).cloned()).flatten();
-        let txn = self.shard(partition).and_then(|shard| shard.transactions.get(id));
+        let committed = self
+            .read(partition, |shard, _| shard.transactions.get(id).cloned())
+            .flatten();
+        let txn = self
+            .shard(partition)
+            .and_then(|shard| shard.transactions.get(id));
         let txn = txn.ok_or(ErrorCode::InvalidProducerIdMapping)?;
         txn.verify(from)?;
         let committed = committed.filter(|txn| txn.status == Status::Ongoing);
         let missing = |tp| match txn.partitions.contains(tp) {
             false => Some(ErrorCode::TransactionAbortable),
-            true if committed.as_ref().is_some_and(|txn| txn.partitions.contains(tp)) => None,
+            true if committed
+                .as_ref()
+                .is_some_and(|txn| txn.partitions.contains(tp)) =>
+            {
+                None
+            }
             true => Some(ErrorCode::ConcurrentTransactions),
         };
         Ok(partitions.iter().map(missing).collect())
@@ -238,15 +272,19 @@ impl Serve<AddOffsetsToTxnRequest, Call<'_>, ()> for TransactionCoordinator {
     fn serve(&mut self, request: AddOffsetsToTxnRequest, mut call: Call<'_>) {
         let (token, version) = (call.token, call.version);
         let partition = partition_for(&request.group_id, self.shared.offsets_partitions);
-        let partitions = [TopicPartition { topic: TopicName::from(OFFSETS_TOPIC.name), partition }];
+        let partitions = [TopicPartition {
+            topic: TopicName::from(OFFSETS_TOPIC.name),
+            partition,
+        }];
         let from = producer((request.producer_id, request.producer_epoch));
         let answer = move |result: Result<(), ErrorCode>| {
             AddOffsetsToTxnResponse::default()
                 .with_error_code(result.err().map_or(0, |error| told(error, version, 2)))
         };
         let asked = (request.transactional_id.as_str(), from, ONE_EPOCH);
-        let added =
-            self.add(&mut call.turn, asked, &partitions, move |turn, added| turn.reply(token, answer(added)));
+        let added = self.add(&mut call.turn, asked, &partitions, move |turn, added| {
+            turn.reply(token, answer(added))
+        });
         if added.is_err() {
             call.reply(answer(added));
         }
@@ -277,7 +315,9 @@ impl TransactionCoordinator {
             return call.reply(AddPartitionsToTxnResponse::default());
         }
         let results = vec![None; transactions.len()];
-        self.shared.gathers.insert(token, Gather { version, results });
+        self.shared
+            .gathers
+            .insert(token, Gather { version, results });
         for (slot, asked) in transactions.into_iter().enumerate() {
             let id = asked.transactional_id.to_string();
             let from = producer((asked.producer_id, asked.producer_epoch));
@@ -290,20 +330,33 @@ impl TransactionCoordinator {
                 };
                 partitions.iter().map(error).collect()
             } else if asked.verify_only {
-                self.verify(&id, from, &partitions).unwrap_or_else(|error| vec![Some(error); count])
+                self.verify(&id, from, &partitions)
+                    .unwrap_or_else(|error| vec![Some(error); count])
             } else {
                 // Only clients of older versions send this themselves.
-                let client = if version < BATCHED_VERSION { ONE_EPOCH } else { EPOCH_PER_TRANSACTION };
+                let client = if version < BATCHED_VERSION {
+                    ONE_EPOCH
+                } else {
+                    EPOCH_PER_TRANSACTION
+                };
                 let asked = asked.clone();
-                let added = self.add(&mut call.turn, (&id, from, client), &partitions, move |turn, added| {
-                    let part = result(&asked, version, vec![added.err(); count]);
-                    let ShardTurn { now, fx, shared, .. } = turn;
-                    shared.gathered(&mut Turn { now: *now, fx }, token, slot, part);
-                });
+                let added = self.add(
+                    &mut call.turn,
+                    (&id, from, client),
+                    &partitions,
+                    move |turn, added| {
+                        let part = result(&asked, version, vec![added.err(); count]);
+                        let ShardTurn {
+                            now, fx, shared, ..
+                        } = turn;
+                        shared.gathered(&mut Turn { now: *now, fx }, token, slot, part);
+                    },
+                );
                 let Err(error) = added else { continue };
                 vec![Some(error); count]
             };
-            self.shared.gathered(&mut call.turn, token, slot, result(&asked, version, errors));
+            self.shared
+                .gathered(&mut call.turn, token, slot, result(&asked, version, errors));
         }
     }
 }
@@ -311,7 +364,10 @@ impl TransactionCoordinator {
 fn partitions_of(topics: &[AddPartitionsToTxnTopic]) -> Vec<TopicPartition> {
     let of_topic = |topic: &AddPartitionsToTxnTopic| {
         let name = TopicName::from(topic.name.as_str());
-        let of = move |index: &i32| TopicPartition { topic: name.clone(), partition: PartitionIndex(*index) };
+        let of = move |index: &i32| TopicPartition {
+            topic: name.clone(),
+            partition: PartitionIndex(*index),
+        };
         topic.partitions.iter().map(of).collect::<Vec<_>>()
     };
     topics.iter().flat_map(of_topic).collect()
@@ -328,7 +384,12 @@ fn result(
         let partitions = topic.partitions.iter().map(|index| {
             AddPartitionsToTxnPartitionResult::default()
                 .with_partition_index(*index)
-                .with_partition_error_code(errors.next().flatten().map_or(0, |error| told(error, version, 2)))
+                .with_partition_error_code(
+                    errors
+                        .next()
+                        .flatten()
+                        .map_or(0, |error| told(error, version, 2)),
+                )
         });
         AddPartitionsToTxnTopicResult::default()
             .with_name(topic.name.clone())
@@ -355,19 +416,28 @@ impl Shared {
         slot: usize,
         part: AddPartitionsToTxnResult,
     ) {
-        let Some(gather) = self.gathers.get_mut(&token) else { return };
+        let Some(gather) = self.gathers.get_mut(&token) else {
+            return;
+        };
         if let Some(place) = gather.results.get_mut(slot) {
             *place = Some(part);
         }
         if gather.results.iter().rev().any(Option::is_none) {
             return;
         }
-        let Some(Gather { version, results }) = self.gathers.remove(&token) else { return };
+        let Some(Gather { version, results }) = self.gathers.remove(&token) else {
+            return;
+        };
         let mut results: Vec<AddPartitionsToTxnResult> = results.into_iter().flatten().collect();
         let response = match version {
-            BATCHED_VERSION.. => AddPartitionsToTxnResponse::default().with_results_by_transaction(results),
+            BATCHED_VERSION.. => {
+                AddPartitionsToTxnResponse::default().with_results_by_transaction(results)
+            }
             _ => AddPartitionsToTxnResponse::default().with_results_by_topic_v3_and_below(
-                results.pop().map(|one| one.topic_results).unwrap_or_default(),
+                results
+                    .pop()
+                    .map(|one| one.topic_results)
+                    .unwrap_or_default(),
             ),
         };
         turn.fx.reply(token, response);

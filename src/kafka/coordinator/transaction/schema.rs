@@ -39,7 +39,11 @@ pub struct TxnRecord {
 impl TxnRecord {
     /// The key and the value.
     pub fn encode(&self) -> (Bytes, Option<Bytes>) {
-        HostedRecord { record: self.clone(), host: None }.encode()
+        HostedRecord {
+            record: self.clone(),
+            host: None,
+        }
+        .encode()
     }
 
     /// Decodes a record. `None` if it is of an unknown kind.
@@ -61,21 +65,40 @@ impl HostedRecord {
         let key = TransactionLogKey::default().with_transactional_id(id);
 
         let host = StrBytes::from_string(self.host.clone().unwrap_or_default());
-        let value = self.record.value.as_ref().map(|txn| ValueWithHost { value: encode(txn), host });
-        (encode_numbered(KEY_VERSION, key), value.map(|value| encode_numbered(VALUE_VERSION, value)))
+        let value = self.record.value.as_ref().map(|txn| ValueWithHost {
+            value: encode(txn),
+            host,
+        });
+        (
+            encode_numbered(KEY_VERSION, key),
+            value.map(|value| encode_numbered(VALUE_VERSION, value)),
+        )
     }
 
     pub(super) fn decode(key: &Bytes, value: Option<&Bytes>) -> Option<Self> {
-        let id = decode_numbered::<TransactionLogKey>(key.clone(), KEY_VERSION)?.transactional_id.to_string();
-        let Some(value) = value else { return Some(Self::tombstone(id)) };
+        let id = decode_numbered::<TransactionLogKey>(key.clone(), KEY_VERSION)?
+            .transactional_id
+            .to_string();
+        let Some(value) = value else {
+            return Some(Self::tombstone(id));
+        };
 
         let ValueWithHost { value, host } = decode_numbered(value.clone(), VALUE_VERSION)?;
-        let record = TxnRecord { id, value: Some(decode(value)?) };
-        Some(Self { record, host: (!host.is_empty()).then(|| host.to_string()) })
+        let record = TxnRecord {
+            id,
+            value: Some(decode(value)?),
+        };
+        Some(Self {
+            record,
+            host: (!host.is_empty()).then(|| host.to_string()),
+        })
     }
 
     pub(super) fn tombstone(id: String) -> Self {
-        Self { record: TxnRecord { id, value: None }, host: None }
+        Self {
+            record: TxnRecord { id, value: None },
+            host: None,
+        }
     }
 }
 
@@ -109,7 +132,10 @@ fn decode(value: TransactionLogValue) -> Option<Transaction> {
     let partitions = topics.flat_map(|topic| {
         let name = TopicName::from(topic.topic.as_str());
         let partitions = topic.partition_ids.into_iter();
-        partitions.map(move |index| TopicPartition { topic: name.clone(), partition: index.into() })
+        partitions.map(move |index| TopicPartition {
+            topic: name.clone(),
+            partition: index.into(),
+        })
     });
     Some(Transaction {
         producer_id: ProducerId(value.producer_id),
@@ -162,21 +188,36 @@ mod tests {
             ..transaction()
         };
         for value in [Some(transaction()), Some(empty), None] {
-            let record = TxnRecord { id: "orders".to_owned(), value };
+            let record = TxnRecord {
+                id: "orders".to_owned(),
+                value,
+            };
             let (key, value) = record.encode();
             assert_eq!(TxnRecord::decode(&key, value.as_ref()), Some(record));
-            assert_eq!(TxnRecord::decode(&key.slice(..key.len() - 1), value.as_ref()), None);
+            assert_eq!(
+                TxnRecord::decode(&key.slice(..key.len() - 1), value.as_ref()),
+                None
+            );
         }
     }
 
     #[test]
     fn a_reader_of_kafkas_schema_skips_the_host() {
-        let record = TxnRecord { id: "orders".to_owned(), value: Some(transaction()) };
-        let hosted = HostedRecord { record, host: Some("/tab-1".to_owned()) };
+        let record = TxnRecord {
+            id: "orders".to_owned(),
+            value: Some(transaction()),
+        };
+        let hosted = HostedRecord {
+            record,
+            host: Some("/tab-1".to_owned()),
+        };
         let (key, value) = hosted.encode();
 
         assert_eq!(HostedRecord::decode(&key, value.as_ref()), Some(hosted));
-        assert_eq!(decode_numbered(value.unwrap(), VALUE_VERSION).and_then(decode), Some(transaction()));
+        assert_eq!(
+            decode_numbered(value.unwrap(), VALUE_VERSION).and_then(decode),
+            Some(transaction())
+        );
     }
 
     #[test]
@@ -192,8 +233,15 @@ mod tests {
         bytes.extend(2i32.to_be_bytes());
         bytes.extend([0i32.to_be_bytes(), 2i32.to_be_bytes()].concat());
         bytes.extend([2000i64.to_be_bytes(), 1000i64.to_be_bytes()].concat());
-        let mut expected = Transaction { previous_id: None, version: 0, ..transaction() };
+        let mut expected = Transaction {
+            previous_id: None,
+            version: 0,
+            ..transaction()
+        };
         expected.partitions.remove(&TopicPartition::new("b", 1));
-        assert_eq!(decode_numbered(bytes.into(), VALUE_VERSION).and_then(decode), Some(expected));
+        assert_eq!(
+            decode_numbered(bytes.into(), VALUE_VERSION).and_then(decode),
+            Some(expected)
+        );
     }
 }

@@ -54,7 +54,13 @@ impl runtime::Shard for Shard {
             Some(host) => self.hosts.insert(id.clone(), host.clone()),
             None => self.hosts.remove(id),
         };
-        HostedRecord { record: TxnRecord { id: id.clone(), value }, host }
+        HostedRecord {
+            record: TxnRecord {
+                id: id.clone(),
+                value,
+            },
+            host,
+        }
     }
 
     fn undo(&mut self, undo: HostedRecord) {
@@ -64,8 +70,11 @@ impl runtime::Shard for Shard {
     fn loaded(&mut self, turn: &mut ShardTurn<'_>) {
         self.skew_at_load = turn.fx.skew();
         turn.set_timer(Timer::Expiry, turn.shared.settings.expiry_interval);
-        let known: Vec<(String, Transaction)> =
-            self.transactions.iter().map(|(id, txn)| (id.clone(), txn.clone())).collect();
+        let known: Vec<(String, Transaction)> = self
+            .transactions
+            .iter()
+            .map(|(id, txn)| (id.clone(), txn.clone()))
+            .collect();
         for (id, txn) in known {
             if !(mutated(Mutation::MarkersNotResumed) && txn.status.is_prepared()) {
                 self.follow(turn, &id, &txn);
@@ -77,7 +86,9 @@ impl runtime::Shard for Shard {
         match &record.value {
             Some(txn) => self.follow(turn, &record.id, txn),
             None => {
-                turn.cancel_timer(&Timer::Timeout { id: record.id.clone() });
+                turn.cancel_timer(&Timer::Timeout {
+                    id: record.id.clone(),
+                });
                 turn.fx.event(ClusterEvent::TransactionState {
                     id: record.id.clone(),
                     state: "Dead",
@@ -99,7 +110,10 @@ impl runtime::Shard for Shard {
             Status::PrepareCommit | Status::PrepareAbort => Timer::Timeout { id: id.clone() },
             Status::CompleteCommit | Status::CompleteAbort => {
                 // Not the current state: a later write may have changed it, and fail next.
-                Timer::Complete { id: id.clone(), producer: (lost.producer_id, lost.epoch) }
+                Timer::Complete {
+                    id: id.clone(),
+                    producer: (lost.producer_id, lost.epoch),
+                }
             }
             Status::Empty | Status::Ongoing => return,
         };
@@ -107,7 +121,9 @@ impl runtime::Shard for Shard {
     }
 
     fn resigned(&mut self, turn: &mut ShardTurn<'_>) {
-        turn.shared.orders.push_back(MarkerOrder::Stop(turn.partition));
+        turn.shared
+            .orders
+            .push_back(MarkerOrder::Stop(turn.partition));
     }
 
     fn due(&mut self, turn: &mut ShardTurn<'_>, timer: Timer) {
@@ -115,7 +131,11 @@ impl runtime::Shard for Shard {
             Timer::Timeout { .. } if mutated(Mutation::TimeoutAbortsNothing) => {}
             Timer::Timeout { id } => self.abort_late(turn, id),
             Timer::Complete { id, producer } => {
-                if let Some(txn) = self.transactions.get(&id).filter(|txn| txn.next_producer() == producer) {
+                if let Some(txn) = self
+                    .transactions
+                    .get(&id)
+                    .filter(|txn| txn.next_producer() == producer)
+                {
                     self.markers_written(turn, &id, (txn.producer_id, txn.epoch));
                 }
             }
@@ -137,7 +157,10 @@ impl Shard {
             timeout_ms: txn.timeout_ms.unsigned_abs(),
         });
         // The retry of an earlier write would complete an older client's next transaction, which has the same epoch.
-        turn.cancel_timer(&Timer::Complete { id: id.to_owned(), producer: txn.next_producer() });
+        turn.cancel_timer(&Timer::Complete {
+            id: id.to_owned(),
+            producer: txn.next_producer(),
+        });
         let timer = Timer::Timeout { id: id.to_owned() };
         if txn.status != Status::Ongoing {
             self.timeouts.remove(id);
@@ -159,7 +182,9 @@ impl Shard {
                     version: txn.version,
                 });
             }
-            Status::Empty | Status::CompleteCommit | Status::CompleteAbort => turn.cancel_timer(&timer),
+            Status::Empty | Status::CompleteCommit | Status::CompleteAbort => {
+                turn.cancel_timer(&timer)
+            }
         }
     }
 
@@ -174,12 +199,15 @@ impl Shard {
         }
         let age = turn.date().since(Instant(begun.max(0) as u64));
         let left = Duration::from_millis(txn.timeout_ms.max(0) as u64).saturating_sub(age);
-        self.timeouts.insert(id.to_owned(), (begun, turn.now + left));
+        self.timeouts
+            .insert(id.to_owned(), (begun, turn.now + left));
         left
     }
 
     fn is_abandoned(&self, turn: &ShardTurn<'_>, id: &str) -> bool {
-        self.hosts.get(id).is_some_and(|host| turn.shared.ended_hosts.contains(host))
+        self.hosts
+            .get(id)
+            .is_some_and(|host| turn.shared.ended_hosts.contains(host))
     }
 
     /// Lets the open transactions of hosts that have ended time out now.
@@ -197,15 +225,29 @@ impl Shard {
     }
 
     /// All markers of a decided transaction are written.
-    pub(super) fn markers_written(&mut self, turn: &mut ShardTurn<'_>, id: &str, producer: Producer) {
-        let txn = self.transactions.get(id).filter(|txn| txn.status.is_prepared());
-        let Some(txn) = txn.filter(|txn| (txn.producer_id, txn.epoch) == producer) else { return };
+    pub(super) fn markers_written(
+        &mut self,
+        turn: &mut ShardTurn<'_>,
+        id: &str,
+        producer: Producer,
+    ) {
+        let txn = self
+            .transactions
+            .get(id)
+            .filter(|txn| txn.status.is_prepared());
+        let Some(txn) = txn.filter(|txn| (txn.producer_id, txn.epoch) == producer) else {
+            return;
+        };
         self.write_next(turn, id, txn.completed(turn.date().as_timestamp()));
     }
 
     /// Aborts a transaction that has taken longer than its timeout.
     fn abort_late(&mut self, turn: &mut ShardTurn<'_>, id: String) {
-        let Some(txn) = self.transactions.get(&id).filter(|txn| txn.status == Status::Ongoing).cloned()
+        let Some(txn) = self
+            .transactions
+            .get(&id)
+            .filter(|txn| txn.status == Status::Ongoing)
+            .cloned()
         else {
             return;
         };
@@ -218,7 +260,11 @@ impl Shard {
 
     /// Aborts the open transaction, if there is one, and gives the transactional id a new epoch.
     pub(super) fn fence(&self, turn: &mut ShardTurn<'_>, id: String) {
-        let Some(txn) = self.transactions.get(&id).filter(|txn| txn.status == Status::Ongoing) else {
+        let Some(txn) = self
+            .transactions
+            .get(&id)
+            .filter(|txn| txn.status == Status::Ongoing)
+        else {
             return;
         };
         let date = turn.date().as_timestamp();
@@ -235,8 +281,13 @@ impl Shard {
         let date = turn.date().min(self.skew_at_load.date(turn.now));
         let unused = |at: i64| date.since(Instant(at.max(0) as u64)) >= turn.shared.settings.expiry;
         let idle = |txn: &Transaction| !txn.status.is_prepared() && txn.status != Status::Ongoing;
-        let expired = self.transactions.iter().filter(|(_, txn)| idle(txn) && unused(txn.updated_at));
-        let records: Vec<HostedRecord> = expired.map(|(id, _)| HostedRecord::tombstone(id.clone())).collect();
+        let expired = self
+            .transactions
+            .iter()
+            .filter(|(_, txn)| idle(txn) && unused(txn.updated_at));
+        let records: Vec<HostedRecord> = expired
+            .map(|(id, _)| HostedRecord::tombstone(id.clone()))
+            .collect();
         for record in records {
             // All in one batch could exceed `max.message.bytes`.
             turn.write(vec![record]);
@@ -247,7 +298,10 @@ impl Shard {
 impl ShardTurn<'_> {
     /// Writes the next state of a transactional id.
     pub(super) fn write_state(&mut self, id: &str, txn: Transaction, host: Option<String>) {
-        let record = TxnRecord { id: id.to_owned(), value: Some(txn) };
+        let record = TxnRecord {
+            id: id.to_owned(),
+            value: Some(txn),
+        };
         self.write(vec![HostedRecord { record, host }]);
     }
 }

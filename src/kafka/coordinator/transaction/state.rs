@@ -47,7 +47,9 @@ impl Status {
 
     /// The status with this number.
     pub fn of(number: i8) -> Option<Status> {
-        Status::ALL.into_iter().find(|status| *status as i8 == number)
+        Status::ALL
+            .into_iter()
+            .find(|status| *status as i8 == number)
     }
 
     /// Its name in Kafka's responses.
@@ -147,7 +149,9 @@ impl Transaction {
         now: i64,
         new_id: impl FnOnce() -> ProducerId,
     ) -> Result<Init, ErrorCode> {
-        let Some(known) = known else { return Ok(Init::Ready(Self::new(new_id(), timeout_ms, now))) };
+        let Some(known) = known else {
+            return Ok(Init::Ready(Self::new(new_id(), timeout_ms, now)));
+        };
         let repeats_last = |(id, epoch)| known.previous_id == Some(id) && epoch >= EPOCH_MAX;
         let is_own = |id| id == known.producer_id || Some(id) == known.next_id;
         if expected.is_some_and(|expected| !is_own(expected.0) && !repeats_last(expected)) {
@@ -157,8 +161,10 @@ impl Transaction {
             Status::PrepareCommit | Status::PrepareAbort => Err(ErrorCode::ConcurrentTransactions),
             Status::Ongoing => Ok(Init::Aborts(known.fenced(now, new_id))),
             Status::Empty | Status::CompleteCommit | Status::CompleteAbort => {
-                let idle =
-                    Transaction { version: known.version, ..Self::new(known.producer_id, timeout_ms, now) };
+                let idle = Transaction {
+                    version: known.version,
+                    ..Self::new(known.producer_id, timeout_ms, now)
+                };
                 let expected = expected.map(|(_, epoch)| epoch);
                 let is_current = expected.is_none_or(|epoch| epoch == known.epoch);
                 if known.epoch >= EPOCH_MAX && is_current {
@@ -176,18 +182,28 @@ impl Transaction {
                     None => (known.epoch.next(), None),
                     Some(epoch) if epoch == known.epoch => (known.epoch.next(), Some(known.epoch)),
                     // The response to an earlier request was lost.
-                    Some(epoch) if Some(epoch) == known.last_epoch => (known.epoch, known.last_epoch),
+                    Some(epoch) if Some(epoch) == known.last_epoch => {
+                        (known.epoch, known.last_epoch)
+                    }
                     Some(_) => return Err(ErrorCode::ProducerFenced),
                 };
-                Ok(Init::Ready(Transaction { epoch, last_epoch, previous_id: known.previous_id, ..idle }))
+                Ok(Init::Ready(Transaction {
+                    epoch,
+                    last_epoch,
+                    previous_id: known.previous_id,
+                    ..idle
+                }))
             }
         }
     }
 
     /// The state that aborts an open transaction whose producer is gone or too slow. Its producer is fenced.
     pub(super) fn fenced(&self, now: i64, new_id: impl FnOnce() -> ProducerId) -> Transaction {
-        let status =
-            if mutated(Mutation::FencingCommits) { Status::PrepareCommit } else { Status::PrepareAbort };
+        let status = if mutated(Mutation::FencingCommits) {
+            Status::PrepareCommit
+        } else {
+            Status::PrepareAbort
+        };
         self.prepared(status, EPOCH_PER_TRANSACTION, now, new_id)
     }
 
@@ -211,24 +227,39 @@ impl Transaction {
     ) -> Result<Option<Transaction>, ErrorCode> {
         self.check_producer(producer)?;
         let mut next = match self.status {
-            Status::PrepareCommit | Status::PrepareAbort => return Err(ErrorCode::ConcurrentTransactions),
-            Status::Ongoing if partitions.iter().all(|tp| self.partitions.contains(tp)) => return Ok(None),
-            Status::Ongoing => self.clone(),
-            Status::Empty | Status::CompleteCommit | Status::CompleteAbort => {
-                Transaction { started_at: Some(now), partitions: SortedSet::new(), ..self.clone() }
+            Status::PrepareCommit | Status::PrepareAbort => {
+                return Err(ErrorCode::ConcurrentTransactions);
             }
+            Status::Ongoing if partitions.iter().all(|tp| self.partitions.contains(tp)) => {
+                return Ok(None);
+            }
+            Status::Ongoing => self.clone(),
+            Status::Empty | Status::CompleteCommit | Status::CompleteAbort => Transaction {
+                started_at: Some(now),
+                partitions: SortedSet::new(),
+                ..self.clone()
+            },
         };
         if mutated(Mutation::AddForgetsPartitions) {
             next.partitions.clear();
         }
         next.partitions.extend(partitions.iter().cloned());
-        Ok(Some(Transaction { status: Status::Ongoing, version, updated_at: now, ..next }))
+        Ok(Some(Transaction {
+            status: Status::Ongoing,
+            version,
+            updated_at: now,
+            ..next
+        }))
     }
 
     /// Handles a broker's question whether a partition belongs to the open transaction.
     pub(super) fn verify(&self, producer: Producer) -> Result<(), ErrorCode> {
         self.check_producer(producer)?;
-        if self.status.is_prepared() { Err(ErrorCode::ConcurrentTransactions) } else { Ok(()) }
+        if self.status.is_prepared() {
+            Err(ErrorCode::ConcurrentTransactions)
+        } else {
+            Ok(())
+        }
     }
 
     /// Handles EndTxn.
@@ -256,8 +287,11 @@ impl Transaction {
             Status::Empty | Status::CompleteCommit | Status::CompleteAbort
                 if epoch_per_transaction && !repeats && !commit =>
             {
-                let begun =
-                    Transaction { started_at: Some(now), partitions: SortedSet::new(), ..self.clone() };
+                let begun = Transaction {
+                    started_at: Some(now),
+                    partitions: SortedSet::new(),
+                    ..self.clone()
+                };
                 Ok(End::Write(begun.prepared(prepare, version, now, new_id)))
             }
             status if status == complete && (repeats || !epoch_per_transaction) => Ok(End::Done),
@@ -274,7 +308,9 @@ impl Transaction {
     /// True if the request comes from the producer of the last transaction, which did not get the response.
     fn is_repeated(&self, (id, epoch): Producer) -> bool {
         let same = self.producer_id == id && self.epoch == epoch.next() && self.epoch > epoch;
-        same || (self.previous_id == Some(id) && epoch == EPOCH_MAX && self.epoch == ProducerEpoch(0))
+        same || (self.previous_id == Some(id)
+            && epoch == EPOCH_MAX
+            && self.epoch == ProducerEpoch(0))
     }
 
     fn prepared(
@@ -284,7 +320,12 @@ impl Transaction {
         now: i64,
         new_id: impl FnOnce() -> ProducerId,
     ) -> Transaction {
-        let mut next = Transaction { status, version, updated_at: now, ..self.clone() };
+        let mut next = Transaction {
+            status,
+            version,
+            updated_at: now,
+            ..self.clone()
+        };
         if version >= EPOCH_PER_TRANSACTION {
             next.last_epoch = Some(self.epoch);
             next.next_id = (self.epoch >= EPOCH_MAX).then(new_id);
@@ -315,6 +356,7 @@ impl Transaction {
 
     /// The producer id and epoch of the next transaction.
     pub(super) fn next_producer(&self) -> Producer {
-        self.next_id.map_or((self.producer_id, self.epoch), |id| (id, ProducerEpoch(0)))
+        self.next_id
+            .map_or((self.producer_id, self.epoch), |id| (id, ProducerEpoch(0)))
     }
 }

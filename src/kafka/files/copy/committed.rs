@@ -32,7 +32,11 @@ pub struct Committed {
 
 impl Committed {
     /// `bytes` and `aborted` are from the response to a fetch at the start of `wanted`.
-    pub fn new(bytes: &Bytes, wanted: Range<Offset>, mut aborted: Aborted) -> Result<Self, BatchError> {
+    pub fn new(
+        bytes: &Bytes,
+        wanted: Range<Offset>,
+        mut aborted: Aborted,
+    ) -> Result<Self, BatchError> {
         let (mut kept, mut next, mut lost) = (VecDeque::new(), wanted.start, None);
         for found in batches(bytes) {
             let (header, range) = match found {
@@ -54,7 +58,11 @@ impl Committed {
                 kept.push_back((header, batch));
             }
         }
-        Ok(Self { offsets: wanted.start..next, lost, batches: kept })
+        Ok(Self {
+            offsets: wanted.start..next,
+            lost,
+            batches: kept,
+        })
     }
 
     /// Decodes one of its batches.

@@ -155,7 +155,11 @@ impl Comparison {
 
     /// Takes the fetch that `step` has asked for. It begins later if the log start offset has passed that offset.
     pub fn feed(&mut self, side: Side, fetched: Committed) {
-        let cursor = if side == Side::Source { &mut self.source } else { &mut self.target };
+        let cursor = if side == Side::Source {
+            &mut self.source
+        } else {
+            &mut self.target
+        };
         self.source_has_lost |= side == Side::Source && fetched.offsets.start > cursor.next;
         cursor.next = fetched.offsets.end;
         cursor.fetched = Some(fetched);
@@ -205,29 +209,44 @@ impl Comparison {
                 self.accept(Position { source, target });
                 Ok(())
             }
-            (Some(source), Some(target)) => {
-                Err(Stop::Differs(Difference::Changed(Position { source, target })))
-            }
+            (Some(source), Some(target)) => Err(Stop::Differs(Difference::Changed(Position {
+                source,
+                target,
+            }))),
         }
     }
 
     /// Looks for the match of the target's next record, at `target`. `original` is the source's next offset.
     fn search(&mut self, original: Option<Offset>, target: Offset) -> Result<(), Stop> {
         let (first, last) = (target.plus(self.shifts.0), target.plus(self.shifts.1));
-        let oldest = self.candidates.front().map(|candidate| candidate.offset).or(original);
+        let oldest = self
+            .candidates
+            .front()
+            .map(|candidate| candidate.offset)
+            .or(original);
         if oldest.is_some_and(|oldest| oldest < first) {
             return self.skip_original();
         }
         let original = original.filter(|original| *original <= last);
-        if let Some(source) = original.filter(|_| self.candidates.is_empty() && self.are_next_equal()) {
+        if let Some(source) =
+            original.filter(|_| self.candidates.is_empty() && self.are_next_equal())
+        {
             self.source.records.pop_front();
             self.accept(Position { source, target });
             return Ok(());
         }
         let digest = self.target.digest(self.rules);
-        let found = self.by_digest.range((digest, Offset(i64::MIN))..).next().filter(|it| it.0 == digest);
+        let found = self
+            .by_digest
+            .range((digest, Offset(i64::MIN))..)
+            .next()
+            .filter(|it| it.0 == digest);
         if let Some(&(_, source)) = found {
-            while self.candidates.front().is_some_and(|candidate| candidate.offset < source) {
+            while self
+                .candidates
+                .front()
+                .is_some_and(|candidate| candidate.offset < source)
+            {
                 self.skip_original()?;
             }
             self.pop_candidate();
@@ -237,12 +256,22 @@ impl Comparison {
                 self.skip_original()?;
             }
             let digest = self.source.digest(self.rules);
-            if let Some(Record { offset, timestamp, .. }) = self.source.records.pop_front() {
-                self.candidates.push_back(Candidate { offset, timestamp, digest });
+            if let Some(Record {
+                offset, timestamp, ..
+            }) = self.source.records.pop_front()
+            {
+                self.candidates.push_back(Candidate {
+                    offset,
+                    timestamp,
+                    digest,
+                });
                 self.by_digest.insert((digest, offset));
             }
         } else if first == last && oldest == Some(first) {
-            return Err(Stop::Differs(Difference::Changed(Position { source: first, target })));
+            return Err(Stop::Differs(Difference::Changed(Position {
+                source: first,
+                target,
+            })));
         } else {
             self.unmatched.get_or_insert(target);
             self.pass_copy(target);
@@ -261,7 +290,10 @@ impl Comparison {
     fn accept(&mut self, Position { source, target }: Position) {
         self.translate_up_to(source, target);
         self.outcome.records += 1;
-        self.outcome.matched = Position { source: source.plus(1), target: target.plus(1) };
+        self.outcome.matched = Position {
+            source: source.plus(1),
+            target: target.plus(1),
+        };
         self.unmatched = None;
         self.pass_copy(target);
     }
@@ -274,10 +306,20 @@ impl Comparison {
     /// The source's oldest record that is left has no match.
     fn skip_original(&mut self) -> Result<(), Stop> {
         let candidate = self.pop_candidate().map(|it| (it.offset, it.timestamp));
-        let next = || self.source.records.pop_front().map(|it| (it.offset, it.timestamp));
-        let Some((source, timestamp)) = candidate.or_else(next) else { return Ok(()) };
+        let next = || {
+            self.source
+                .records
+                .pop_front()
+                .map(|it| (it.offset, it.timestamp))
+        };
+        let Some((source, timestamp)) = candidate.or_else(next) else {
+            return Ok(());
+        };
         if let Some(target) = self.unmatched.filter(|_| self.absent == 0) {
-            return Err(Stop::Differs(Difference::Changed(Position { source, target })));
+            return Err(Stop::Differs(Difference::Changed(Position {
+                source,
+                target,
+            })));
         }
         if self.absent == 0 || timestamp >= self.rules.removable_before {
             return Err(Stop::Differs(Difference::Missing(source)));
@@ -286,7 +328,9 @@ impl Comparison {
         if self.unmatched.is_none() {
             self.translate_up_to(
                 source,
-                self.target_next.plus(-self.absent).max(self.outcome.matched.target),
+                self.target_next
+                    .plus(-self.absent)
+                    .max(self.outcome.matched.target),
             );
         }
         self.absent -= 1;
@@ -301,9 +345,14 @@ impl Comparison {
     }
 
     fn translate_up_to(&mut self, source: Offset, target: Offset) {
-        let Goal::Translate(offsets) = &self.goal else { return };
+        let Goal::Translate(offsets) = &self.goal else {
+            return;
+        };
         let translated = &mut self.outcome.translated;
-        while offsets.get(translated.len()).is_some_and(|offset| *offset <= source) {
+        while offsets
+            .get(translated.len())
+            .is_some_and(|offset| *offset <= source)
+        {
             translated.push(target);
         }
     }
@@ -324,15 +373,26 @@ struct Cursor {
 
 impl Cursor {
     fn new(side: Side, next: Offset, end: Offset) -> Self {
-        Self { side, records: VecDeque::new(), digest: None, fetched: None, next, end }
+        Self {
+            side,
+            records: VecDeque::new(),
+            digest: None,
+            fetched: None,
+            next,
+            end,
+        }
     }
 
     /// The next record; `None` at the end.
     fn peek(&mut self) -> Result<Option<&Record>, Stop> {
         while self.records.is_empty() {
-            let Some(fetched) = &mut self.fetched else { break };
+            let Some(fetched) = &mut self.fetched else {
+                break;
+            };
             match fetched.batches.pop_front() {
-                Some((_, batch)) => self.records = fetched.records_of(&batch).map_err(Stop::Damaged)?.into(),
+                Some((_, batch)) => {
+                    self.records = fetched.records_of(&batch).map_err(Stop::Damaged)?.into()
+                }
                 None => self.fetched = None,
             }
         }
@@ -344,7 +404,9 @@ impl Cursor {
 
     /// The digest of the next record.
     fn digest(&mut self, rules: Rules) -> u64 {
-        let Some(record) = self.records.front() else { return 0 };
+        let Some(record) = self.records.front() else {
+            return 0;
+        };
         if let Some((_, digest)) = self.digest.filter(|(offset, _)| *offset == record.offset) {
             return digest;
         }

@@ -6,7 +6,9 @@
 use bytes::Bytes;
 
 use tabmq_base::types::{Compression, Offset};
-use tabmq_protocol::batch::{BATCH_HEADER_BYTES, BatchError, BatchHeader, set_base_offset, validate_stored};
+use tabmq_protocol::batch::{
+    BATCH_HEADER_BYTES, BatchError, BatchHeader, set_base_offset, validate_stored,
+};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record};
 
 use super::super::producible::is_producible;
@@ -48,7 +50,13 @@ pub struct Chunk {
 impl Packing {
     /// Packs the first records of a fetch, or all. The first one should get the offset `target`.
     pub fn pack(self, fetched: &Committed, target: Offset) -> Result<Chunk, BatchError> {
-        let mut packer = Packer { packing: self, bytes: Vec::new(), ends: Vec::new(), target, open: None };
+        let mut packer = Packer {
+            packing: self,
+            bytes: Vec::new(),
+            ends: Vec::new(),
+            target,
+            open: None,
+        };
         let mut is_complete = true;
         let mut decoded_bytes = 0;
         for (header, batch) in &fetched.batches {
@@ -61,7 +69,11 @@ impl Packing {
         packer.close_batch();
         let rest = packer.ends.last().filter(|_| !is_complete);
         let next = rest.map_or(fetched.offsets.end, |end| end.source);
-        Ok(Chunk { bytes: packer.bytes, ends: packer.ends, next })
+        Ok(Chunk {
+            bytes: packer.bytes,
+            ends: packer.ends,
+            next,
+        })
     }
 }
 
@@ -89,14 +101,21 @@ impl Packer {
         batch: &Bytes,
         decoded_bytes: &mut usize,
     ) -> Result<bool, BatchError> {
-        let Packing { batch_bytes_max, codec: target_codec } = self.packing;
+        let Packing {
+            batch_bytes_max,
+            codec: target_codec,
+        } = self.packing;
         let codec = header.compression().unwrap_or_default();
         let can_stay = is_producible(header)
             && batch.len() <= batch_bytes_max
             && target_codec.is_none_or(|target_codec| target_codec == codec)
             && fetched.offsets.start <= header.base_offset
             && header.next_offset() <= fetched.offsets.end;
-        let bytes_min = if codec == Compression::None { PLAIN_BYTES_MIN } else { COMPRESSED_BYTES_MIN };
+        let bytes_min = if codec == Compression::None {
+            PLAIN_BYTES_MIN
+        } else {
+            COMPRESSED_BYTES_MIN
+        };
         if can_stay && batch.len() >= bytes_min {
             // The batch gets a new checksum with its new producer, which would hide damage.
             validate_stored(batch)?;
@@ -105,10 +124,18 @@ impl Packer {
         let records = fetched.records_of(batch)?;
         *decoded_bytes += records.iter().map(bytes_at_most).sum::<usize>();
         // Our encoder may compress such a record less well than its producer did.
-        if can_stay && records.iter().any(|it| BATCH_HEADER_BYTES + bytes_at_most(it) > batch_bytes_max) {
+        if can_stay
+            && records
+                .iter()
+                .any(|it| BATCH_HEADER_BYTES + bytes_at_most(it) > batch_bytes_max)
+        {
             return Ok(self.add_unchanged(header, batch));
         }
-        let codec = if target_codec == Some(Compression::None) { Compression::None } else { codec };
+        let codec = if target_codec == Some(Compression::None) {
+            Compression::None
+        } else {
+            codec
+        };
         Ok(records.iter().all(|record| self.add_record(record, codec)))
     }
 
@@ -124,7 +151,11 @@ impl Packer {
     fn add_record(&mut self, record: &Record, codec: Compression) -> bool {
         let mut bytes_max = self.packing.batch_bytes_max.min(MERGED_BYTES_MAX);
         // The broker's codec adds bytes to records that it can't compress.
-        if self.packing.codec.is_some_and(|codec| codec != Compression::None) {
+        if self
+            .packing
+            .codec
+            .is_some_and(|codec| codec != Compression::None)
+        {
             bytes_max = bytes_max.saturating_sub(bytes_max / 64 + 64);
         }
         let fits = |open: &OpenBatch| {
@@ -138,16 +169,35 @@ impl Packer {
         }
         let source_end = record.offset.plus(1);
         let open = self.open.get_or_insert_with(|| {
-            let builder = BatchBuilder::new(BatchOptions { compression: codec, ..BatchOptions::default() });
-            OpenBatch { builder, codec, source_end }
+            let builder = BatchBuilder::new(BatchOptions {
+                compression: codec,
+                ..BatchOptions::default()
+            });
+            OpenBatch {
+                builder,
+                codec,
+                source_end,
+            }
         });
-        open.builder.push(record.timestamp, record.key.as_deref(), record.value.as_deref(), &record.headers);
+        open.builder.push(
+            record.timestamp,
+            record.key.as_deref(),
+            record.value.as_deref(),
+            &record.headers,
+        );
         open.source_end = source_end;
         true
     }
 
     fn close_batch(&mut self) {
-        let Some(OpenBatch { builder, source_end, .. }) = self.open.take() else { return };
+        let Some(OpenBatch {
+            builder,
+            source_end,
+            ..
+        }) = self.open.take()
+        else {
+            return;
+        };
         let mut batch = builder.build();
         // A codec adds bytes to records that it can't compress.
         if batch.len() > builder.size_in_bytes() {
@@ -161,12 +211,18 @@ impl Packer {
         self.bytes.extend_from_slice(batch);
         set_base_offset(&mut self.bytes[at..], self.target);
         self.target = self.target.plus(records);
-        self.ends.push(Position { source: source_end, target: self.target });
+        self.ends.push(Position {
+            source: source_end,
+            target: self.target,
+        });
     }
 }
 
 fn bytes_at_most(record: &Record) -> usize {
     let length = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
-    let headers = record.headers.iter().map(|(name, value)| HEADER_OVERHEAD + name.len() + length(value));
+    let headers = record
+        .headers
+        .iter()
+        .map(|(name, value)| HEADER_OVERHEAD + name.len() + length(value));
     RECORD_OVERHEAD + length(&record.key) + length(&record.value) + headers.sum::<usize>()
 }

@@ -37,7 +37,10 @@ pub struct Queue {
 impl Queue {
     /// `None` for other definitions.
     pub(super) fn read(mut key: Bytes, mut value: Bytes) -> Option<Self> {
-        let kind = key.try_get_u8().ok().filter(|kind| matches!(*kind, EXCHANGE | QUEUE))?;
+        let kind = key
+            .try_get_u8()
+            .ok()
+            .filter(|kind| matches!(*kind, EXCHANGE | QUEUE))?;
         let is_separate = value.try_get_u8().ok()? >= record::SEPARATE_STREAM_VERSION;
         let (vhost, name, id, _) = record::read_head(&mut key, &mut value).ok()?;
         let queue = |kind, topic: Option<&str>| Self {
@@ -53,7 +56,10 @@ impl Queue {
         let arguments = read_table(&mut value).ok()?;
         let text = |name| arguments.get(name).and_then(Value::as_str);
         Some(match text("x-queue-type") {
-            Some("stream") => queue(QueueKind::Stream, Some(&streams::topic_of(&vhost, &name, is_separate))),
+            Some("stream") => queue(
+                QueueKind::Stream,
+                Some(&streams::topic_of(&vhost, &name, is_separate)),
+            ),
             _ => queue(QueueKind::Queue, text("x-kafka-topic")),
         })
     }
@@ -71,22 +77,38 @@ pub(super) fn is_newer(key: &[u8], value: &[u8]) -> bool {
 
 /// True for what a server puts into an empty journal: the format, `/`, and guest with the password guest and all permissions.
 pub(super) fn is_default(key: &[u8], value: &Bytes) -> bool {
-    let is = |kind, names: &[&str], default: Vec<u8>| key == record::key(kind, names) && *value == default;
+    let is = |kind, names: &[&str], default: Vec<u8>| {
+        key == record::key(kind, names) && *value == default
+    };
     // A user's salt follows the version and the hashing.
     let stored = read_long(&mut value.slice(value.len().min(2)..)).unwrap_or_default();
     let hash = record::password_hash::<Sha256>(stored.get(..4).unwrap_or_default(), b"guest");
     key == [FORMAT]
-        || is(VHOST, &["/"], record::vhost("Default virtual host", &[], None))
+        || is(
+            VHOST,
+            &["/"],
+            record::vhost("Default virtual host", &[], None),
+        )
         || is(PERMISSION, &["/", "guest"], record::permission([".*"; 3]))
-        || is(USER, &["guest"], record::user(false, &hash, &["administrator".into()]))
+        || is(
+            USER,
+            &["guest"],
+            record::user(false, &hash, &["administrator".into()]),
+        )
 }
 
 /// The virtual host and the name, if this is a shovel that begins to read a stream at a numbered offset.
 pub(super) fn shovel_with_offset(mut key: Bytes, mut value: Bytes) -> Option<(String, String)> {
-    let (Ok(PARAMETER), Ok(_version)) = (key.try_get_u8(), value.try_get_u8()) else { return None };
+    let (Ok(PARAMETER), Ok(_version)) = (key.try_get_u8(), value.try_get_u8()) else {
+        return None;
+    };
     let ([vhost, component, name], _, value) = record::read_parameter(&mut key, &mut value).ok()?;
-    let Value::Table(shovel) = value else { return None };
-    let Value::Table(arguments) = shovel.get("src-consumer-args")? else { return None };
+    let Value::Table(shovel) = value else {
+        return None;
+    };
+    let Value::Table(arguments) = shovel.get("src-consumer-args")? else {
+        return None;
+    };
     arguments.get("x-stream-offset")?.as_integer()?;
     (&*component == "shovel").then(|| ((*vhost).into(), (*name).into()))
 }

@@ -57,7 +57,10 @@ pub struct Index {
 impl Index {
     /// An index that begins at the log start offset.
     pub fn new(start: i64) -> Self {
-        Self { next: start, ..Self::default() }
+        Self {
+            next: start,
+            ..Self::default()
+        }
     }
 
     /// Adds the whole batches of a fetch at `next` that begin before `until`. Like the server, it ignores transactions.
@@ -77,7 +80,10 @@ impl Index {
             records.retain(|record| record.offset.0 >= from);
             self.gaps += (to - from).max(0) - records.len() as i64;
             self.next = from.max(to);
-            records.into_iter().filter(|_| !header.is_control()).for_each(|record| self.apply(record));
+            records
+                .into_iter()
+                .filter(|_| !header.is_control())
+                .for_each(|record| self.apply(record));
         }
         Ok(())
     }
@@ -88,7 +94,12 @@ impl Index {
         self.next = self.next.max(offset);
     }
 
-    fn apply(&mut self, Record { offset, key, value, .. }: Record) {
+    fn apply(
+        &mut self,
+        Record {
+            offset, key, value, ..
+        }: Record,
+    ) {
         let key = key.unwrap_or_default();
         if let Some(source) = Marker::source_in(&key) {
             return self.apply_marker(String::from_utf8_lossy(source).into_owned(), value);
@@ -112,7 +123,8 @@ impl Index {
             (None, Some(value)) if definitions::is_definition(&key) => {
                 self.is_newer |= definitions::is_newer(&key, &value);
                 // Copies, so that the batch can be freed.
-                self.definitions.insert(Bytes::copy_from_slice(&key), Bytes::copy_from_slice(&value));
+                self.definitions
+                    .insert(Bytes::copy_from_slice(&key), Bytes::copy_from_slice(&value));
             }
             (None, _) => drop(self.definitions.remove(&key)),
         }
@@ -126,42 +138,58 @@ impl Index {
         };
         let marker = Marker::read(&value);
         self.is_newer |= marker.is_none();
-        self.markers.entry(source).or_insert(marker.is_some_and(|it| self.changed_to <= it.checked_to));
+        self.markers
+            .entry(source)
+            .or_insert(marker.is_some_and(|it| self.changed_to <= it.checked_to));
     }
 
     /// The definitions, also those that only a copy is left of.
     fn all_definitions(&self) -> impl Iterator<Item = (Bytes, Bytes)> {
-        self.definitions.iter().filter_map(|(key, value)| match record::original_key(key) {
-            Some(key) => (!self.definitions.contains_key(&key)).then(|| (key, record::original(value))),
-            None => Some((key.clone(), value.clone())),
-        })
+        self.definitions
+            .iter()
+            .filter_map(|(key, value)| match record::original_key(key) {
+                Some(key) => {
+                    (!self.definitions.contains_key(&key)).then(|| (key, record::original(value)))
+                }
+                None => Some((key.clone(), value.clone())),
+            })
     }
 
     /// True if the journal has nothing but what a server begins with.
     pub fn has_only_defaults(&self) -> bool {
         self.messages.is_empty()
-            && self.all_definitions().all(|(key, value)| definitions::is_default(&key, &value))
+            && self
+                .all_definitions()
+                .all(|(key, value)| definitions::is_default(&key, &value))
     }
 
     /// The durable queues.
     pub fn queues(&self) -> impl Iterator<Item = Queue> {
-        self.all_definitions().filter_map(|(key, value)| Queue::read(key, value))
+        self.all_definitions()
+            .filter_map(|(key, value)| Queue::read(key, value))
     }
 
     /// The virtual hosts and names of the shovels that begin to read a stream at a numbered offset.
     pub fn shovels_with_offsets(&self) -> impl Iterator<Item = (String, String)> {
-        self.all_definitions().filter_map(|(key, value)| definitions::shovel_with_offset(key, value))
+        self.all_definitions()
+            .filter_map(|(key, value)| definitions::shovel_with_offset(key, value))
     }
 
     /// The number of a queue's messages whose ids are above `after`.
     pub fn count(&self, queue: u64, after: u64) -> usize {
-        let entries = self.messages.range((queue, after.saturating_add(1))..=(queue, u64::MAX));
-        entries.filter(|((_, id), _)| self.messages.contains_key(&(PIECE, *id))).count()
+        let entries = self
+            .messages
+            .range((queue, after.saturating_add(1))..=(queue, u64::MAX));
+        entries
+            .filter(|((_, id), _)| self.messages.contains_key(&(PIECE, *id)))
+            .count()
     }
 
     /// The positions of the queues with `x-kafka-topic`. One of version 1 has the nil id.
     pub fn positions(&self) -> impl Iterator<Item = QueuePosition> {
-        self.definitions.iter().filter_map(|(key, value)| QueuePosition::stored(key, value))
+        self.definitions
+            .iter()
+            .filter_map(|(key, value)| QueuePosition::stored(key, value))
     }
 
     /// How this journal differs from its source.
@@ -174,12 +202,27 @@ impl Index {
         let counts = |(key, _): &(&Bytes, &Bytes)| {
             record::original_key(key).is_none_or(|key| !source.definitions.contains_key(&key))
         };
-        let missing = source.definitions.iter().filter(counts).filter(is_missing).count()
-            + source.messages.iter().filter(|(key, sum)| self.messages.get(key) != Some(sum)).count();
+        let missing = source
+            .definitions
+            .iter()
+            .filter(counts)
+            .filter(is_missing)
+            .count()
+            + source
+                .messages
+                .iter()
+                .filter(|(key, sum)| self.messages.get(key) != Some(sum))
+                .count();
         let keys = self.definitions.iter().filter(counts).map(|(key, _)| key);
         let definitions = keys.filter(|key| !source.definitions.contains_key(*key));
-        let messages = self.messages.keys().filter(|key| !source.messages.contains_key(key));
-        let extra = definitions.map(|key| key.to_vec()).chain(messages.map(record_key)).collect();
+        let messages = self
+            .messages
+            .keys()
+            .filter(|key| !source.messages.contains_key(key));
+        let extra = definitions
+            .map(|key| key.to_vec())
+            .chain(messages.map(record_key))
+            .collect();
         Difference { missing, extra }
     }
 }
@@ -211,7 +254,9 @@ mod tests {
 
     fn index(records: &[(&[u8], Option<&[u8]>)]) -> Index {
         let mut builder = BatchBuilder::new(BatchOptions::default());
-        records.iter().for_each(|(key, value)| builder.push(0, Some(key), *value, &[]));
+        records
+            .iter()
+            .for_each(|(key, value)| builder.push(0, Some(key), *value, &[]));
         let mut index = Index::new(0);
         index.add(&builder.build(), i64::MAX).unwrap();
         assert_eq!((index.next, index.gaps), (records.len() as i64, 0));
@@ -223,17 +268,28 @@ mod tests {
         let key = b"\x08\0\0\0\0\0\0\0\0\0\0\0\0\x02\x01u";
         let (user, copy) = ((&key[13..], Some(&[0][..])), (&key[..], Some(&[0; 26][..])));
         let other = index(&[(b"foreign", None)]);
-        assert_eq!(index(&[user, copy]).difference(&index(&[user])), Difference::default());
-        assert_eq!(index(&[user]).difference(&index(&[user, copy])), Difference::default());
+        assert_eq!(
+            index(&[user, copy]).difference(&index(&[user])),
+            Difference::default()
+        );
+        assert_eq!(
+            index(&[user]).difference(&index(&[user, copy])),
+            Difference::default()
+        );
         assert_eq!(index(&[user, copy]).difference(&other).extra.len(), 2);
         assert_eq!(other.difference(&index(&[copy])).missing, 1);
     }
 
     #[test]
     fn a_copy_differs_in_its_latest_values() {
-        let [entry, content, piece] = [(7, 9), (PIECE, 9), (PIECE + 1, 9)].map(|key| record_key(&key));
+        let [entry, content, piece] =
+            [(7, 9), (PIECE, 9), (PIECE + 1, 9)].map(|key| record_key(&key));
         let position = b"\x08\0\0\0\0\0\0\0\x07\0\0\0\0";
-        let source = index(&[(&entry, Some(b"a")), (&content, Some(b"b")), (position, Some(&[1; 9]))]);
+        let source = index(&[
+            (&entry, Some(b"a")),
+            (&content, Some(b"b")),
+            (position, Some(&[1; 9])),
+        ]);
         assert_eq!([0, 8, 9].map(|after| source.count(7, after)), [1, 1, 0]);
         let copy = index(&[
             (&entry, Some(b"a")),
@@ -253,7 +309,10 @@ mod tests {
     fn a_marker_is_void_behind_records_that_its_migration_has_not_seen() {
         let (key, value) = (Marker::key("a"), Marker::value(1));
         let (marker, end) = ((&key[..], Some(&value[..])), (&key[..], None));
-        let (format, fence) = ((&[9][..], Some(&[3][..])), (FENCE_KEY, Some(&Marker::FENCE[..])));
+        let (format, fence) = (
+            (&[9][..], Some(&[3][..])),
+            (FENCE_KEY, Some(&Marker::FENCE[..])),
+        );
         assert!(index(&[format, fence, marker, format, marker]).markers["a"]);
         assert!(!index(&[format, format, marker]).markers["a"]);
         let ended = index(&[marker, format, end]);
@@ -267,11 +326,16 @@ mod tests {
         let value = b"\x01\0\0\0\0\0\0\0\x07\0\0\0\0\x14\x0dx-kafka-topicS\0\0\0\x01t";
         for kind in 1..=10 {
             for length in 0..=value.len() {
-                let index =
-                    index(&[(&[kind, 1, b'/', 1, b'q', 0], Some(&value[..length])), (&[kind], Some(&[]))]);
+                let index = index(&[
+                    (&[kind, 1, b'/', 1, b'q', 0], Some(&value[..length])),
+                    (&[kind], Some(&[])),
+                ]);
                 let topics = Vec::from_iter(index.queues().filter_map(|queue| queue.topic));
                 assert_eq!(topics == ["t"], kind == 6 && length == value.len());
-                assert_eq!(index.positions().count() + index.shovels_with_offsets().count(), 0);
+                assert_eq!(
+                    index.positions().count() + index.shovels_with_offsets().count(),
+                    0
+                );
                 assert!(!index.has_only_defaults());
             }
         }

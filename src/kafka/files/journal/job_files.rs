@@ -28,14 +28,18 @@ pub struct JobsWithFiles(BTreeMap<u64, Option<Box<Job>>>);
 
 /// The name of the files, if this is the first piece of such a job.
 pub(super) fn files_of(piece: &Bytes) -> Option<String> {
-    jobs::headers(piece.clone())?.get(jobs::FILES)?.as_str().map(str::to_owned)
+    jobs::headers(piece.clone())?
+        .get(jobs::FILES)?
+        .as_str()
+        .map(str::to_owned)
 }
 
 impl JobsWithFiles {
     /// Takes the journal's next batches.
     pub fn read(&mut self, log: &Bytes) {
-        let records =
-            batches(log).flatten().flat_map(|(_, at)| decode_records(&log.slice(at)).unwrap_or_default());
+        let records = batches(log)
+            .flatten()
+            .flat_map(|(_, at)| decode_records(&log.slice(at)).unwrap_or_default());
         for record in records {
             self.apply(record.key.unwrap_or_default(), record.value);
         }
@@ -56,11 +60,24 @@ impl JobsWithFiles {
                         files => job.get_or_insert_default().files = files,
                     }
                 }
-                self.0.get_mut(&id)?.as_mut()?.pieces.insert(piece, copy(value));
+                self.0
+                    .get_mut(&id)?
+                    .as_mut()?
+                    .pieces
+                    .insert(piece, copy(value));
             }
-            (ENTRY, None) => drop(self.0.get_mut(&key.try_get_u64().ok()?)?.as_mut()?.entries.remove(&id)),
+            (ENTRY, None) => drop(
+                self.0
+                    .get_mut(&key.try_get_u64().ok()?)?
+                    .as_mut()?
+                    .entries
+                    .remove(&id),
+            ),
             (ENTRY, Some(value)) => {
-                let job = self.0.entry(key.try_get_u64().ok()?).or_insert_with(|| Some(Box::default()));
+                let job = self
+                    .0
+                    .entry(key.try_get_u64().ok()?)
+                    .or_insert_with(|| Some(Box::default()));
                 job.as_mut()?.entries.insert(id, copy(value));
             }
             _ => {}
@@ -70,7 +87,14 @@ impl JobsWithFiles {
 
     /// Each message, with the name of its files and the bytes of its body.
     pub fn all(&self) -> impl Iterator<Item = (u64, &str, u32)> {
-        let bytes = |job: &Job| job.entries.values().next()?.get(BODY_BYTES_AT..)?.try_get_u32().ok();
+        let bytes = |job: &Job| {
+            job.entries
+                .values()
+                .next()?
+                .get(BODY_BYTES_AT..)?
+                .try_get_u32()
+                .ok()
+        };
         self.0.iter().filter_map(move |(id, job)| {
             let job = job.as_deref()?;
             Some((*id, job.files.as_deref()?, bytes(job).unwrap_or(0)))
@@ -84,7 +108,9 @@ impl JobsWithFiles {
         let mut rest = old.clone();
         rest.try_get_u8().ok()?;
         (rest.try_get_u32().ok()? as usize == old.len()).then_some(())?;
-        read_short(&mut rest).and_then(|_| read_short(&mut rest)).ok()?;
+        read_short(&mut rest)
+            .and_then(|_| read_short(&mut rest))
+            .ok()?;
         let mut content = old[..old.len() - rest.len()].to_vec();
         let mut properties = read_properties(&mut rest).ok()?;
         properties.headers.as_mut()?.remove(jobs::FILES);
@@ -95,12 +121,17 @@ impl JobsWithFiles {
         (&mut content[1..]).put_u32(length);
 
         let pieces = content.chunks(PIECE_BYTES).zip(0..);
-        let mut all = Vec::from_iter(
-            pieces.map(|(piece, number)| (record::content_key(message, number).to_vec(), piece.to_vec())),
-        );
+        let mut all = Vec::from_iter(pieces.map(|(piece, number)| {
+            (
+                record::content_key(message, number).to_vec(),
+                piece.to_vec(),
+            )
+        }));
         for (queue, entry) in &job.entries {
             let mut entry = entry.to_vec();
-            entry.get_mut(BODY_BYTES_AT..BODY_BYTES_AT + 4)?.put_u32((rest.len() + files.len()) as u32);
+            entry
+                .get_mut(BODY_BYTES_AT..BODY_BYTES_AT + 4)?
+                .put_u32((rest.len() + files.len()) as u32);
             all.push((record::entry_key(*queue, message).to_vec(), entry));
         }
         Some(all)
@@ -120,7 +151,13 @@ mod tests {
         let mut value = vec![record::VERSION, 0, 0, 0, 0];
         write_short(&mut value, b"");
         write_short(&mut value, routing_key.as_bytes());
-        write_properties(&mut value, &Properties { headers: Some(headers), ..Properties::default() });
+        write_properties(
+            &mut value,
+            &Properties {
+                headers: Some(headers),
+                ..Properties::default()
+            },
+        );
         value.into()
     }
 
@@ -129,11 +166,23 @@ mod tests {
         let mut jobs = JobsWithFiles::default();
         let entry = |message| Bytes::from(record::entry_key(7, message).to_vec());
         for (message, routing_key) in [(1, "jobs.photos"), (2, "orders"), (3, "jobs.photos")] {
-            jobs.apply(entry(message), Some(vec![record::VERSION, 0, 0, 0, 0, 0, 42].into()));
-            jobs.apply(record::content_key(message, 0).to_vec().into(), Some(content(routing_key)));
+            jobs.apply(
+                entry(message),
+                Some(vec![record::VERSION, 0, 0, 0, 0, 0, 42].into()),
+            );
+            jobs.apply(
+                record::content_key(message, 0).to_vec().into(),
+                Some(content(routing_key)),
+            );
         }
         jobs.apply(entry(3), None);
-        jobs.apply(entry(4), Some(vec![record::VERSION, 0, 0, 0, 0, 0, 42].into()));
-        assert_eq!(Vec::from_iter(jobs.all()), [(1, "token", 42), (3, "token", 0)]);
+        jobs.apply(
+            entry(4),
+            Some(vec![record::VERSION, 0, 0, 0, 0, 0, 42].into()),
+        );
+        assert_eq!(
+            Vec::from_iter(jobs.all()),
+            [(1, "token", 42), (3, "token", 0)]
+        );
     }
 }

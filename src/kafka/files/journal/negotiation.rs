@@ -62,34 +62,62 @@ impl Negotiation {
             bases.push((replicas as i16, [configs, &[in_sync.clone()][..]].concat()));
             bases.push((replicas as i16, configs.clone()));
         }
-        bases.extend(essential.into_iter().map(|configs| (DEFAULT_REPLICAS, configs)));
+        bases.extend(
+            essential
+                .into_iter()
+                .map(|configs| (DEFAULT_REPLICAS, configs)),
+        );
         let (accepted, reasons, refusals) = Default::default();
-        Self { bases, tuning, step: Step::Wanted, accepted, reasons, refusals }
+        Self {
+            bases,
+            tuning,
+            step: Step::Wanted,
+            accepted,
+            reasons,
+            refusals,
+        }
     }
 
     /// For the copy of a topic, which the cluster has refused as it is wanted. It can do without any config.
     pub fn for_copy(brokers: i16, replicas: i16, keeps_replicas: bool, wanted: &Configs) -> Self {
         let is_other = |factor: &i16| !keeps_replicas && *factor <= brokers && *factor != replicas;
         let mut bases = Vec::new();
-        for factor in
-            [replicas].into_iter().chain([3, 5, 4, 2, DEFAULT_REPLICAS, 1].into_iter().filter(is_other))
-        {
-            let in_sync_max = if factor == DEFAULT_REPLICAS { brokers } else { factor };
-            for in_sync in [0, 2, 1, 3].into_iter().filter(|count| *count <= in_sync_max) {
+        for factor in [replicas].into_iter().chain(
+            [3, 5, 4, 2, DEFAULT_REPLICAS, 1]
+                .into_iter()
+                .filter(is_other),
+        ) {
+            let in_sync_max = if factor == DEFAULT_REPLICAS {
+                brokers
+            } else {
+                factor
+            };
+            for in_sync in [0, 2, 1, 3]
+                .into_iter()
+                .filter(|count| *count <= in_sync_max)
+            {
                 // A policy may insist on being told the retention, or any other config.
                 for prefixes in [&[][..], &["cleanup.", "retention."], &[""]] {
                     let mut configs = wanted.clone();
                     configs.retain(|(name, _)| {
                         name != MIN_ISR && prefixes.iter().any(|it| name.starts_with(it))
                     });
-                    configs.extend((in_sync > 0).then(|| (MIN_ISR.to_owned(), in_sync.to_string())));
+                    configs
+                        .extend((in_sync > 0).then(|| (MIN_ISR.to_owned(), in_sync.to_string())));
                     bases.push((factor, configs));
                 }
             }
         }
         let (accepted, reasons, refusals) = Default::default();
         let tuning = wanted.iter().map(choices).collect();
-        Self { bases, tuning, step: Step::Base(0), accepted, reasons, refusals }
+        Self {
+            bases,
+            tuning,
+            step: Step::Base(0),
+            accepted,
+            reasons,
+            refusals,
+        }
     }
 
     /// The request to send next.
@@ -100,7 +128,9 @@ impl Negotiation {
             Step::Tuning { .. } | Step::Agreed => self.accepted.clone(),
         };
         match self.step {
-            Step::Wanted => configs.extend(self.tuning.iter().flat_map(|setting| setting[0].clone())),
+            Step::Wanted => {
+                configs.extend(self.tuning.iter().flat_map(|setting| setting[0].clone()))
+            }
             Step::Tuning { setting, choice } => {
                 let added = &self.tuning[setting][choice];
                 configs.retain(|old| added.iter().all(|new| new.0 != old.0));
@@ -109,12 +139,20 @@ impl Negotiation {
             Step::Base(_) | Step::Agreed => {}
         }
         let validate_only = matches!(self.step, Step::Base(_) | Step::Tuning { .. });
-        Attempt { replication_factor, configs, validate_only }
+        Attempt {
+            replication_factor,
+            configs,
+            validate_only,
+        }
     }
 
     /// The cluster has accepted the attempt. True if that was the last one.
     pub fn accepted(&mut self) -> bool {
-        let Attempt { replication_factor, configs, .. } = self.attempt();
+        let Attempt {
+            replication_factor,
+            configs,
+            ..
+        } = self.attempt();
         self.accepted = (replication_factor, configs);
         match self.step {
             Step::Wanted | Step::Agreed => return true,
@@ -140,10 +178,17 @@ impl Negotiation {
             Step::Base(at) if at + 1 < self.bases.len() => self.step = Step::Base(at + 1),
             Step::Base(_) | Step::Agreed => return Err(self.reasons.join("; ")),
             Step::Tuning { setting, choice } if choice + 1 < self.tuning[setting].len() => {
-                self.step = Step::Tuning { setting, choice: choice + 1 };
+                self.step = Step::Tuning {
+                    setting,
+                    choice: choice + 1,
+                };
             }
             Step::Tuning { setting, .. } => {
-                self.end_step(setting + 1, &listed(&self.tuning[setting][0]), "has the cluster's default");
+                self.end_step(
+                    setting + 1,
+                    &listed(&self.tuning[setting][0]),
+                    "has the cluster's default",
+                );
             }
         }
         Ok(())
@@ -151,29 +196,57 @@ impl Negotiation {
 
     /// A warning for each setting that was refused.
     pub fn warnings(&self, topic: &str) -> Vec<String> {
-        self.refusals.iter().map(|refusal| format!("the topic {topic} {refusal}")).collect()
+        self.refusals
+            .iter()
+            .map(|refusal| format!("the topic {topic} {refusal}"))
+            .collect()
     }
 
     fn end_step(&mut self, next: usize, wanted: &str, outcome: &str) {
         if !self.reasons.is_empty() {
             let reasons = std::mem::take(&mut self.reasons).join("; ");
-            self.refusals
-                .push(format!("{outcome} instead of {wanted}, which the cluster refuses: {reasons}"));
+            self.refusals.push(format!(
+                "{outcome} instead of {wanted}, which the cluster refuses: {reasons}"
+            ));
         }
         let is_left = next < self.tuning.len();
-        self.step = if is_left { Step::Tuning { setting: next, choice: 0 } } else { Step::Agreed };
+        self.step = if is_left {
+            Step::Tuning {
+                setting: next,
+                choice: 0,
+            }
+        } else {
+            Step::Agreed
+        };
     }
 }
 
 /// A policy's limit for messages is usually above the cluster's default, so powers of two down to 1 MiB follow.
 fn choices((name, value): &(String, String)) -> Setting {
-    let bytes: u64 = if name == "max.message.bytes" { value.parse().unwrap_or(0) } else { 0 };
-    let smaller = (20..31).rev().map(|bits| 1u64 << bits).filter(|it| *it < bytes).map(|it| it.to_string());
-    [value.clone()].into_iter().chain(smaller).map(|value| vec![(name.clone(), value)]).collect()
+    let bytes: u64 = if name == "max.message.bytes" {
+        value.parse().unwrap_or(0)
+    } else {
+        0
+    };
+    let smaller = (20..31)
+        .rev()
+        .map(|bits| 1u64 << bits)
+        .filter(|it| *it < bytes)
+        .map(|it| it.to_string());
+    [value.clone()]
+        .into_iter()
+        .chain(smaller)
+        .map(|value| vec![(name.clone(), value)])
+        .collect()
 }
 
 fn listed(configs: &Configs) -> String {
-    Vec::from_iter(configs.iter().map(|(name, value)| format!("{name}={value}"))).join(" ")
+    Vec::from_iter(
+        configs
+            .iter()
+            .map(|(name, value)| format!("{name}={value}")),
+    )
+    .join(" ")
 }
 
 fn described((replicas, configs): &(i16, Configs)) -> String {
@@ -195,7 +268,8 @@ mod tests {
         let mut negotiation = Negotiation::new(3, topic_settings());
         for requests in 1..100 {
             let attempt = negotiation.attempt();
-            let config = |name: &str| Some(attempt.configs.iter().find(|it| it.0 == name)?.1.clone());
+            let config =
+                |name: &str| Some(attempt.configs.iter().find(|it| it.0 == name)?.1.clone());
             match policy(attempt.replication_factor, &config) {
                 Some(reason) => negotiation.refused(reason)?,
                 None if negotiation.accepted() => {
@@ -212,8 +286,13 @@ mod tests {
     #[test]
     fn a_cluster_without_a_policy_gets_one_request() {
         let (mut attempt, warnings, requests) = create(|_, _| None).unwrap();
-        assert_eq!((attempt.replication_factor, warnings.as_str(), requests), (3, "", 1));
-        attempt.configs.retain(|config| *config != (MIN_ISR.to_owned(), "2".to_owned()));
+        assert_eq!(
+            (attempt.replication_factor, warnings.as_str(), requests),
+            (3, "", 1)
+        );
+        attempt
+            .configs
+            .retain(|config| *config != (MIN_ISR.to_owned(), "2".to_owned()));
         assert_eq!(attempt.configs, topic_configs());
     }
 
@@ -224,22 +303,38 @@ mod tests {
         }
         let cases: [(Policy, &str, &str); 8] = [
             (
-                |_, config| number(config("segment.bytes")).filter(|it| *it < 50 << 20).map(|_| "small"),
+                |_, config| {
+                    number(config("segment.bytes"))
+                        .filter(|it| *it < 50 << 20)
+                        .map(|_| "small")
+                },
                 "segment.bytes=52428800",
                 "has segment.bytes=52428800 instead of segment.bytes=1048576, which the cluster refuses: small",
             ),
             (
-                |_, config| number(config("max.message.bytes")).filter(|it| *it > 3 << 20).map(|_| "large"),
+                |_, config| {
+                    number(config("max.message.bytes"))
+                        .filter(|it| *it > 3 << 20)
+                        .map(|_| "large")
+                },
                 "max.message.bytes=2097164",
                 "refuses: large",
             ),
             (
-                |_, config| config("compression.type").or(config("min.cleanable.dirty.ratio")).map(|_| "no"),
+                |_, config| {
+                    config("compression.type")
+                        .or(config("min.cleanable.dirty.ratio"))
+                        .map(|_| "no")
+                },
                 "delete.retention.ms=120000 unclean",
                 "has the cluster's default instead of compression.type=producer",
             ),
             (
-                |_, config| config("cleanup.policy").filter(|it| it.contains(',')).map(|_| "one policy"),
+                |_, config| {
+                    config("cleanup.policy")
+                        .filter(|it| it.contains(','))
+                        .map(|_| "one policy")
+                },
                 "cleanup.policy=compact min.insync.replicas=2",
                 "refuses: one policy",
             ),
@@ -249,7 +344,11 @@ mod tests {
                 "refuses: limited",
             ),
             (
-                |_, config| config("cleanup.policy").filter(|it| it != "delete").map(|_| "no compaction"),
+                |_, config| {
+                    config("cleanup.policy")
+                        .filter(|it| it != "delete")
+                        .map(|_| "no compaction")
+                },
                 "cleanup.policy=delete retention.ms=-1 retention.bytes=-1",
                 "refuses: no compaction",
             ),
@@ -280,6 +379,9 @@ mod tests {
             Some(policy) if policy.contains("compact") => Some("no compaction"),
             _ => config("retention.ms").map(|_| "at most 7 days"),
         };
-        assert_eq!(create(policy), Err("no compaction; at most 7 days".to_owned()));
+        assert_eq!(
+            create(policy),
+            Err("no compaction; at most 7 days".to_owned())
+        );
     }
 }

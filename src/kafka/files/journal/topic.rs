@@ -10,14 +10,25 @@ const BATCH_BYTES_MAX: u64 = 1_000_000;
 /// For a `Negotiation`.
 const SETTINGS: [&[&[(&str, &str)]]; 9] = [
     &[
-        &[("cleanup.policy", "compact,delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")],
+        &[
+            ("cleanup.policy", "compact,delete"),
+            ("retention.ms", "-1"),
+            ("retention.bytes", "-1"),
+        ],
         // Compaction frees the space later than trimming, but needs no further permission.
         &[("cleanup.policy", "compact")],
-        &[("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")],
+        &[
+            ("cleanup.policy", "delete"),
+            ("retention.ms", "-1"),
+            ("retention.bytes", "-1"),
+        ],
     ],
     // Trimming frees whole segments only, and the last one stays on each replica. The first is Kafka's least, and holds each
     // batch. The second is Confluent Cloud's.
-    &[&[("segment.bytes", "1048576")], &[("segment.bytes", "52428800")]],
+    &[
+        &[("segment.bytes", "1048576")],
+        &[("segment.bytes", "52428800")],
+    ],
     &[
         &[("max.message.bytes", "4194304")],
         &[("max.message.bytes", "2097164")],
@@ -37,14 +48,23 @@ const SETTINGS: [&[&[(&str, &str)]]; 9] = [
 /// The choices for a `Negotiation`.
 pub fn topic_settings() -> Vec<Setting> {
     let owned = |configs: &&[(&str, &str)]| {
-        configs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
+        configs
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+            .collect()
     };
-    SETTINGS.iter().map(|setting| setting.iter().map(owned).collect()).collect()
+    SETTINGS
+        .iter()
+        .map(|setting| setting.iter().map(owned).collect())
+        .collect()
 }
 
 /// The configs on a cluster without a policy.
 pub fn topic_configs() -> Configs {
-    topic_settings().into_iter().flat_map(|mut setting| setting.swap_remove(0)).collect()
+    topic_settings()
+        .into_iter()
+        .flat_map(|mut setting| setting.swap_remove(0))
+        .collect()
 }
 
 /// Returns warnings, or why the topic can't be the journal. `config` gives the values in effect, as far as the cluster tells.
@@ -90,21 +110,43 @@ mod tests {
     fn a_topic_of_somebody_else_is_checked() {
         for (partitions, configs, outcome) in [
             (1, "", "Ok([])"),
-            (1, "cleanup.policy=compact retention.ms=1000 max.message.bytes=1046528", "Ok([])"),
+            (
+                1,
+                "cleanup.policy=compact retention.ms=1000 max.message.bytes=1046528",
+                "Ok([])",
+            ),
             (1, "cleanup.policy=delete retention.ms=-1", "Ok([])"),
             (
                 1,
                 "cleanup.policy=compact,delete retention.ms=1000",
                 "Err(\"The topic __queues has retention.ms=1000",
             ),
-            (1, "cleanup.policy=delete retention.bytes=9", "Err(\"The topic __queues has retention.bytes=9"),
-            (1, "max.message.bytes=262144", "Ok([\"the topic __queues has max.message.bytes=262144"),
-            (1, "segment.bytes=1024", "Ok([\"the topic __queues has segment.bytes=1024"),
+            (
+                1,
+                "cleanup.policy=delete retention.bytes=9",
+                "Err(\"The topic __queues has retention.bytes=9",
+            ),
+            (
+                1,
+                "max.message.bytes=262144",
+                "Ok([\"the topic __queues has max.message.bytes=262144",
+            ),
+            (
+                1,
+                "segment.bytes=1024",
+                "Ok([\"the topic __queues has segment.bytes=1024",
+            ),
             (6, "", "Ok([\"the topic __queues has 6 partitions"),
-            (1, "unclean.leader.election.enable=true", "Ok([\"the topic __queues has unclean"),
+            (
+                1,
+                "unclean.leader.election.enable=true",
+                "Ok([\"the topic __queues has unclean",
+            ),
         ] {
             let config = |name: &str| {
-                configs.split(' ').find_map(|it| Some(it.strip_prefix(name)?.strip_prefix('=')?.to_owned()))
+                configs
+                    .split(' ')
+                    .find_map(|it| Some(it.strip_prefix(name)?.strip_prefix('=')?.to_owned()))
             };
             let found = format!("{:?}", check_topic(partitions, config));
             assert!(found.starts_with(outcome), "{configs}: {found}");

@@ -14,7 +14,10 @@ pub(super) fn compress(records: &[u8]) -> Result<Vec<u8>, BatchError> {
 }
 
 pub(super) fn decompress(bytes: &[u8]) -> Result<Vec<u8>, BatchError> {
-    super::read_bounded(&mut GzDecoder::new(bytes), BatchError::Records("the gzip data is broken"))
+    super::read_bounded(
+        &mut GzDecoder::new(bytes),
+        BatchError::Records("the gzip data is broken"),
+    )
 }
 
 #[cfg(test)]
@@ -27,7 +30,10 @@ mod tests {
     #[test]
     fn optional_fields_are_skipped() {
         let records = b"some records, some records";
-        let builder = flate2::GzBuilder::new().extra([1, 0, 2]).filename("a").comment("b");
+        let builder = flate2::GzBuilder::new()
+            .extra([1, 0, 2])
+            .filename("a")
+            .comment("b");
         let mut encoder = builder.write(Vec::new(), flate2::Compression::default());
         encoder.write_all(records).unwrap();
         let mut bytes = encoder.finish().unwrap();
@@ -40,7 +46,10 @@ mod tests {
         bytes.splice(header_bytes..header_bytes, crc);
         assert_eq!(decompress(&bytes).unwrap(), records);
         bytes[header_bytes] ^= 1;
-        assert!(decompress(&bytes).is_err(), "the header's checksum is wrong");
+        assert!(
+            decompress(&bytes).is_err(),
+            "the header's checksum is wrong"
+        );
     }
 
     #[test]
@@ -48,10 +57,14 @@ mod tests {
         let records = b"some records, some records";
         let bytes = compress(records).unwrap();
         let mut read = Vec::new();
-        std::io::Read::read_to_end(&mut flate2::read::GzDecoder::new(&bytes[..]), &mut read).unwrap();
+        std::io::Read::read_to_end(&mut flate2::read::GzDecoder::new(&bytes[..]), &mut read)
+            .unwrap();
         assert_eq!(read, records);
         for end in 0..bytes.len() {
-            assert!(decompress(&bytes[..end]).is_err(), "cut short to {end} bytes");
+            assert!(
+                decompress(&bytes[..end]).is_err(),
+                "cut short to {end} bytes"
+            );
         }
     }
 }

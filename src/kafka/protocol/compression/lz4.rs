@@ -14,7 +14,9 @@ const MAGIC: [u8; 4] = [0x04, 0x22, 0x4d, 0x18];
 const END_MARK: [u8; 4] = [0; 4];
 
 pub(super) fn compress(records: &[u8]) -> Result<Vec<u8>, BatchError> {
-    let info = FrameInfo::new().block_size(BlockSize::Max64KB).block_mode(BlockMode::Independent);
+    let info = FrameInfo::new()
+        .block_size(BlockSize::Max64KB)
+        .block_mode(BlockMode::Independent);
     let mut encoder = FrameEncoder::with_frame_info(info, Vec::new());
     let refused = BatchError::Records("lz4 refused the records");
     if encoder.write_all(records).is_err() {
@@ -33,5 +35,9 @@ pub(super) fn decompress(bytes: &[u8]) -> Result<Vec<u8>, BatchError> {
     let mut decoder = FrameDecoder::new(bytes.chain(&END_MARK[..]));
     let records = super::read_bounded(&mut decoder, BROKEN)?;
     let (rest, mark) = decoder.get_ref().get_ref();
-    if !rest.is_empty() || mark.len() != END_MARK.len() { Err(BROKEN) } else { Ok(records) }
+    if !rest.is_empty() || mark.len() != END_MARK.len() {
+        Err(BROKEN)
+    } else {
+        Ok(records)
+    }
 }

@@ -59,7 +59,13 @@ pub(super) fn fits(codec: Compression, records: &[u8]) -> bool {
 /// Compresses a batch's records.
 pub fn compress(codec: Compression, records: &[u8]) -> Result<Cow<'_, [u8]>, BatchError> {
     if codec != Compression::None {
-        count_work(SETUP_WORK + records.len().saturating_mul(COMPRESSING_WORK).min(i32::MAX as usize));
+        count_work(
+            SETUP_WORK
+                + records
+                    .len()
+                    .saturating_mul(COMPRESSING_WORK)
+                    .min(i32::MAX as usize),
+        );
     }
     match codec {
         Compression::None => Ok(Cow::Borrowed(records)),
@@ -89,5 +95,9 @@ fn read_bounded(reader: impl std::io::Read, broken: BatchError) -> Result<Vec<u8
     let mut records = Vec::new();
     let mut reader = reader.take(DECOMPRESSED_BYTES_MAX as u64 + 1);
     std::io::Read::read_to_end(&mut reader, &mut records).map_err(|_| broken)?;
-    if records.len() > DECOMPRESSED_BYTES_MAX { Err(TOO_LARGE) } else { Ok(records) }
+    if records.len() > DECOMPRESSED_BYTES_MAX {
+        Err(TOO_LARGE)
+    } else {
+        Ok(records)
+    }
 }

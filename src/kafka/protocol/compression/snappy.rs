@@ -27,8 +27,9 @@ pub(super) fn compress(records: &[u8]) -> Result<Vec<u8>, BatchError> {
     stream.extend_from_slice(&1u32.to_be_bytes());
     stream.extend_from_slice(&1u32.to_be_bytes());
     for chunk in records.chunks(BLOCK_BYTES) {
-        let block =
-            encoder.compress_vec(chunk).map_err(|_| BatchError::Records("snappy refused the records"))?;
+        let block = encoder
+            .compress_vec(chunk)
+            .map_err(|_| BatchError::Records("snappy refused the records"))?;
         stream.extend_from_slice(&(block.len() as u32).to_be_bytes());
         stream.extend_from_slice(&block);
     }
@@ -44,7 +45,9 @@ pub(super) fn decompress(bytes: &[u8]) -> Result<Vec<u8>, BatchError> {
     let mut rest = bytes.get(HEADER_BYTES..).ok_or(BROKEN)?;
     while !rest.is_empty() {
         let (length, after) = rest.split_first_chunk().ok_or(BROKEN)?;
-        let (block, after) = after.split_at_checked(u32::from_be_bytes(*length) as usize).ok_or(BROKEN)?;
+        let (block, after) = after
+            .split_at_checked(u32::from_be_bytes(*length) as usize)
+            .ok_or(BROKEN)?;
         append_block(&mut records, block)?;
         rest = after;
     }
@@ -63,5 +66,8 @@ fn append_block(records: &mut Vec<u8>, block: &[u8]) -> Result<(), BatchError> {
     }
     records.resize(start + length, 0);
     let room = records.get_mut(start..).ok_or(BROKEN)?;
-    Decoder::new().decompress(block, room).map(drop).map_err(|_| BROKEN)
+    Decoder::new()
+        .decompress(block, room)
+        .map(drop)
+        .map_err(|_| BROKEN)
 }

@@ -25,13 +25,19 @@ pub(super) fn decompress(mut bytes: &[u8]) -> Result<Vec<u8>, BatchError> {
     let mut records = Vec::new();
     for _ in 0..=DECOMPRESSED_BYTES_MAX / STEP_BYTES {
         let step = BlockDecodingStrategy::UptoBytes(STEP_BYTES);
-        let finished = decoder.decode_blocks(&mut bytes, step).map_err(|_| BROKEN)?;
+        let finished = decoder
+            .decode_blocks(&mut bytes, step)
+            .map_err(|_| BROKEN)?;
         records.extend(decoder.collect().unwrap_or_default());
         if records.len() > DECOMPRESSED_BYTES_MAX {
             break;
         }
         if finished {
-            return if bytes.is_empty() { Ok(records) } else { Err(BROKEN) };
+            return if bytes.is_empty() {
+                Ok(records)
+            } else {
+                Err(BROKEN)
+            };
         }
     }
     Err(super::TOO_LARGE)

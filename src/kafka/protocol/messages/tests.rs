@@ -7,8 +7,8 @@ use kafka_protocol::messages::{ApiKey as TheirKey, RequestKind, ResponseKind};
 
 use super::super::codec::{ARRAY_LENGTH_MAX, Codec, Record};
 use super::super::{
-    ApiKey, ErrorCode, Request, Response, decode_request, decode_response, encode_request, encode_response,
-    supported_versions,
+    ApiKey, ErrorCode, Request, Response, decode_request, decode_response, encode_request,
+    encode_response, supported_versions,
 };
 use super::*;
 use tabmq_base::rng::Rng;
@@ -63,7 +63,9 @@ impl Kind {
 
     fn write(self, mut body: Body) -> Bytes {
         let (message, flexible) = body.message();
-        Codec::write(BytesMut::new(), message, self.version, flexible).unwrap().freeze()
+        Codec::write(BytesMut::new(), message, self.version, flexible)
+            .unwrap()
+            .freeze()
     }
 
     fn read(self, bytes: &Bytes) -> Result<Body, &'static str> {
@@ -79,10 +81,14 @@ impl Kind {
         let mut written = BytesMut::new();
         if self.is_request {
             let request = RequestKind::decode(key, &mut bytes, self.version);
-            request.and_then(|request| request.encode(&mut written, self.version)).unwrap();
+            request
+                .and_then(|request| request.encode(&mut written, self.version))
+                .unwrap();
         } else {
             let response = ResponseKind::decode(key, &mut bytes, self.version);
-            response.and_then(|response| response.encode(&mut written, self.version)).unwrap();
+            response
+                .and_then(|response| response.encode(&mut written, self.version))
+                .unwrap();
         }
         written.freeze()
     }
@@ -101,7 +107,13 @@ fn kinds() -> impl Iterator<Item = Kind> {
     let keys = (0..100).filter_map(|key| ApiKey::try_from(key).ok());
     keys.flat_map(|key| {
         let (min, max) = supported_versions(key);
-        (min..=max).flat_map(move |version| [true, false].map(|is_request| Kind { key, version, is_request }))
+        (min..=max).flat_map(move |version| {
+            [true, false].map(|is_request| Kind {
+                key,
+                version,
+                is_request,
+            })
+        })
     })
 }
 
@@ -113,7 +125,11 @@ fn every_message_is_read_as_it_was_written_and_has_the_bytes_of_another_library(
             let bytes = kind.write(message.clone());
             assert_eq!(kind.read(&bytes), Ok(message), "{kind:?} {seed}");
             if !NEWER.contains(&(kind.key, kind.version)) {
-                assert_eq!(kind.by_another_library(bytes.clone()), bytes, "{kind:?} {seed}");
+                assert_eq!(
+                    kind.by_another_library(bytes.clone()),
+                    bytes,
+                    "{kind:?} {seed}"
+                );
             }
         }
         let blank = kind.write(kind.blank());
@@ -126,7 +142,11 @@ fn a_message_that_ends_too_early_is_refused() {
     for kind in kinds() {
         let bytes = kind.write(kind.random(1));
         for end in 0..bytes.len() {
-            assert!(kind.read(&bytes.slice(..end)).is_err(), "{kind:?} {end} of {}", bytes.len());
+            assert!(
+                kind.read(&bytes.slice(..end)).is_err(),
+                "{kind:?} {end} of {}",
+                bytes.len()
+            );
         }
     }
 }
@@ -134,7 +154,10 @@ fn a_message_that_ends_too_early_is_refused() {
 #[test]
 fn fields_that_a_version_lacks_are_left_out_of_a_response() {
     for kind in kinds().filter(|kind| !kind.is_request) {
-        let newest = Kind { version: supported_versions(kind.key).1, ..kind };
+        let newest = Kind {
+            version: supported_versions(kind.key).1,
+            ..kind
+        };
         let bytes = kind.write(newest.random(3));
         assert!(kind.read(&bytes).is_ok(), "{kind:?}");
     }
@@ -142,7 +165,11 @@ fn fields_that_a_version_lacks_are_left_out_of_a_response() {
 
 #[test]
 fn unknown_tagged_fields_are_skipped() {
-    let kind = Kind { key: ApiKey::ApiVersions, version: 3, is_request: true };
+    let kind = Kind {
+        key: ApiKey::ApiVersions,
+        version: 3,
+        is_request: true,
+    };
     // The fields, then tag 9 with two bytes.
     let bytes = Bytes::from_static(&[2, b'a', 2, b'b', 1, 9, 2, 0, 0]);
     let expected = ApiVersionsRequest::default()
@@ -160,11 +187,21 @@ fn in_little_memory(test: &str) -> bool {
     let me = std::env::current_exe().unwrap();
     let mut shell = Command::new("sh");
     // The limit is on the address space, which includes the stacks and heaps of the threads.
-    shell.args(["-c", "ulimit -v 700000; exec \"$0\" \"$@\""]).arg(me);
-    shell.args(["--exact", &format!("messages::tests::{test}"), "--test-threads=1"]);
+    shell
+        .args(["-c", "ulimit -v 700000; exec \"$0\" \"$@\""])
+        .arg(me);
+    shell.args([
+        "--exact",
+        &format!("messages::tests::{test}"),
+        "--test-threads=1",
+    ]);
     let output = shell.env(LIMITED, "1").output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
-    assert!(text.contains("1 passed"), "{text}\n{}", String::from_utf8_lossy(&output.stderr));
+    assert!(
+        text.contains("1 passed"),
+        "{text}\n{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
     false
 }
 
@@ -219,20 +256,31 @@ fn a_message_full_of_empty_elements_is_refused_before_it_fills_the_memory() {
         bytes.extend_from_slice(&[0x80, 0x7d]);
         bytes.extend(std::iter::repeat_n(1, 16_000));
     }
-    let _ = Kind { key: ApiKey::Fetch, version: 12, is_request: true }.read(&bytes.into());
+    let _ = Kind {
+        key: ApiKey::Fetch,
+        version: 12,
+        is_request: true,
+    }
+    .read(&bytes.into());
 }
 
 #[test]
 fn records_may_be_longer_than_any_array() {
     use super::produce_request::*;
-    let partition = |size| PartitionProduceData::default().with_records(Some(Bytes::from(vec![9; size])));
+    let partition =
+        |size| PartitionProduceData::default().with_records(Some(Bytes::from(vec![9; size])));
     let sizes = [0, 1, ARRAY_LENGTH_MAX + 1, 1 << 20];
     let topic = TopicProduceData::default().with_partition_data(sizes.map(partition).to_vec());
-    let request: Request = ProduceRequest::default().with_topic_data(vec![topic]).into();
+    let request: Request = ProduceRequest::default()
+        .with_topic_data(vec![topic])
+        .into();
     for version in 3..=13 {
         let frame = encode_request(version, 1 << 30, Some("client"), request.clone()).unwrap();
         let decoded = decode_request(frame.slice(4..)).unwrap();
-        assert_eq!((decoded.body, decoded.correlation_id), (request.clone(), 1 << 30));
+        assert_eq!(
+            (decoded.body, decoded.correlation_id),
+            (request.clone(), 1 << 30)
+        );
     }
 }
 
@@ -253,7 +301,9 @@ fn a_short_frame_that_claims_two_thousand_million_topics_is_malformed() {
 #[test]
 fn a_text_too_long_for_its_length_field_is_refused() {
     let heartbeat = |length| -> Request {
-        HeartbeatRequest::default().with_member_id(StrBytes::from_string("x".repeat(length))).into()
+        HeartbeatRequest::default()
+            .with_member_id(StrBytes::from_string("x".repeat(length)))
+            .into()
     };
     assert!(encode_request(3, 1, None, heartbeat(i16::MAX as usize)).is_ok());
     assert!(encode_request(3, 1, None, heartbeat(i16::MAX as usize + 1)).is_err());
@@ -263,7 +313,9 @@ fn a_text_too_long_for_its_length_field_is_refused() {
 #[test]
 fn every_request_can_be_refused_in_every_version() {
     for kind in kinds().filter(|kind| kind.is_request) {
-        let Body::Request(request) = kind.random(5) else { panic!() };
+        let Body::Request(request) = kind.random(5) else {
+            panic!()
+        };
         let refusal = request.refuse(kind.version, ErrorCode::RequestTimedOut, "late");
         let frame = encode_response(kind.version, 1, refusal).unwrap();
         decode_response(kind.key, kind.version, frame.slice(4..)).unwrap();

@@ -4,8 +4,8 @@ use tabmq_base::config::METADATA_TOPIC;
 use tabmq_base::time::Duration;
 use tabmq_base::types::{BrokerId, Uuid};
 use tabmq_protocol::messages::{
-    self, AddRaftVoterRequest, DescribeQuorumRequest, DescribeQuorumResponse, RemoveRaftVoterRequest,
-    add_raft_voter_request, describe_quorum_request,
+    self, AddRaftVoterRequest, DescribeQuorumRequest, DescribeQuorumResponse,
+    RemoveRaftVoterRequest, add_raft_voter_request, describe_quorum_request,
 };
 use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
@@ -20,8 +20,9 @@ fn directory(all: &Nodes, node: BrokerId) -> Uuid {
 }
 
 fn add(node: BrokerId, directory: Uuid) -> AddRaftVoterRequest {
-    let listener =
-        add_raft_voter_request::Listener::default().with_host(StrBytes::from_static_str("h")).with_port(9);
+    let listener = add_raft_voter_request::Listener::default()
+        .with_host(StrBytes::from_static_str("h"))
+        .with_port(9);
     AddRaftVoterRequest::default()
         .with_timeout_ms(1000)
         .with_voter_id(node.0)
@@ -30,7 +31,9 @@ fn add(node: BrokerId, directory: Uuid) -> AddRaftVoterRequest {
 }
 
 fn remove(node: BrokerId, directory: Uuid) -> RemoveRaftVoterRequest {
-    RemoveRaftVoterRequest::default().with_voter_id(node.0).with_voter_directory_id(directory)
+    RemoveRaftVoterRequest::default()
+        .with_voter_id(node.0)
+        .with_voter_directory_id(directory)
 }
 
 /// Sends an AddRaftVoter request, and returns the error of its response.
@@ -54,9 +57,14 @@ fn remove_voter(all: &mut Nodes, at: BrokerId, body: RemoveRaftVoterRequest) -> 
 
 fn describe(all: &mut Nodes, at: BrokerId) -> DescribeQuorumResponse {
     let topic = describe_quorum_request::TopicData::default()
-        .with_topic_name(messages::TopicName(StrBytes::from_static_str(METADATA_TOPIC)))
+        .with_topic_name(messages::TopicName(StrBytes::from_static_str(
+            METADATA_TOPIC,
+        )))
         .with_partitions(vec![describe_quorum_request::PartitionData::default()]);
-    let token = all.ask(at, DescribeQuorumRequest::default().with_topics(vec![topic]));
+    let token = all.ask(
+        at,
+        DescribeQuorumRequest::default().with_topics(vec![topic]),
+    );
     match all.answers.remove(&token) {
         Some(Response::DescribeQuorum(body)) => body,
         other => panic!("{other:?}"),
@@ -78,18 +86,38 @@ fn voters_of_the_configuration_are_written_into_the_log_with_their_storage() {
     let described = describe(&mut all, leader);
     let partition = &described.topics[0].partitions[0];
     let named = |states: &[tabmq_protocol::messages::describe_quorum_response::ReplicaState]| {
-        states.iter().map(|state| (state.replica_id.0, state.replica_directory_id)).collect::<Vec<_>>()
+        states
+            .iter()
+            .map(|state| (state.replica_id.0, state.replica_directory_id))
+            .collect::<Vec<_>>()
     };
-    let expected =
-        |ids: &[i32]| ids.iter().map(|node| (*node, directory(&all, id(*node)))).collect::<Vec<_>>();
+    let expected = |ids: &[i32]| {
+        ids.iter()
+            .map(|node| (*node, directory(&all, id(*node))))
+            .collect::<Vec<_>>()
+    };
     assert_eq!(named(&partition.current_voters), expected(&[1, 2, 3]));
     assert_eq!(named(&partition.observers), expected(&[4]));
-    assert!(expected(&[1, 2, 3, 4]).iter().all(|(_, directory)| !directory.is_nil()));
-    assert_eq!(described.nodes.iter().map(|node| node.node_id.0).collect::<Vec<_>>(), [1, 2, 3]);
+    assert!(
+        expected(&[1, 2, 3, 4])
+            .iter()
+            .all(|(_, directory)| !directory.is_nil())
+    );
+    assert_eq!(
+        described
+            .nodes
+            .iter()
+            .map(|node| node.node_id.0)
+            .collect::<Vec<_>>(),
+        [1, 2, 3]
+    );
     let end = all.quorum(leader).log_end_offset().0;
     for state in partition.current_voters.iter().chain(&partition.observers) {
         assert_eq!(state.log_end_offset, end);
-        assert!(state.last_caught_up_timestamp > all.now.as_timestamp() - 1000, "{state:?}");
+        assert!(
+            state.last_caught_up_timestamp > all.now.as_timestamp() - 1000,
+            "{state:?}"
+        );
     }
 }
 
@@ -104,7 +132,11 @@ fn an_observer_that_has_caught_up_becomes_a_voter_whose_vote_counts() {
     }
     assert_eq!(all.quorum(id(4)).role_name(), "follower");
     // An even number of voters: a record needs three of the four.
-    let others: Vec<BrokerId> = [1, 2, 3].map(id).into_iter().filter(|node| *node != leader).collect();
+    let others: Vec<BrokerId> = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .filter(|node| *node != leader)
+        .collect();
     others.iter().for_each(|node| all.crash(*node));
     all.append(leader, "c");
     all.run_for(Duration::from_millis(500));
@@ -117,11 +149,18 @@ fn an_observer_that_has_caught_up_becomes_a_voter_whose_vote_counts() {
 #[test]
 fn a_voter_that_was_removed_observes() {
     let (mut all, leader) = settled(3, 3);
-    let gone = [1, 2, 3].map(id).into_iter().find(|node| *node != leader).unwrap();
+    let gone = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .find(|node| *node != leader)
+        .unwrap();
     let request = remove(gone, directory(&all, gone));
     assert_eq!(remove_voter(&mut all, leader, request), None);
     all.commit("b");
-    assert_eq!((voters(&all, gone).len(), all.quorum(gone).role_name()), (2, "observer"));
+    assert_eq!(
+        (voters(&all, gone).len(), all.quorum(gone).role_name()),
+        (2, "observer")
+    );
     // After a restart it is still an observer.
     all.crash(gone);
     all.start(gone);
@@ -152,13 +191,20 @@ fn a_leader_that_is_removed_leads_until_that_is_committed() {
 #[test]
 fn of_two_voters_the_one_that_was_taken_out_leads_again_until_that_is_committed() {
     let (mut all, leader) = settled(2, 3);
-    let other = [1, 2].map(id).into_iter().find(|node| *node != leader).unwrap();
+    let other = [1, 2]
+        .map(id)
+        .into_iter()
+        .find(|node| *node != leader)
+        .unwrap();
     all.set_cut(leader, other, true);
     let request = remove(leader, directory(&all, leader));
     all.ask(leader, request);
     all.run_for(Duration::from_secs(3));
     // Only the old leader has the record, and it has resigned. The other voter can't be elected: its log is shorter.
-    assert_eq!((voters(&all, leader), voters(&all, other)), (vec![other.0], vec![1, 2]));
+    assert_eq!(
+        (voters(&all, leader), voters(&all, other)),
+        (vec![other.0], vec![1, 2])
+    );
     assert!(!all.quorum(leader).is_leader() && !all.quorum(other).is_leader());
     // A restart of the old leader makes no difference.
     all.crash(leader);
@@ -175,54 +221,119 @@ fn of_two_voters_the_one_that_was_taken_out_leads_again_until_that_is_committed(
 fn changes_that_can_not_be_made_are_refused_with_kafkas_errors() {
     let (mut all, leader) = settled(3, 4);
     let new = directory(&all, id(4));
-    let follower = [1, 2, 3].map(id).into_iter().find(|node| *node != leader).unwrap();
+    let follower = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .find(|node| *node != leader)
+        .unwrap();
     let its = directory(&all, follower);
-    assert_eq!(add_voter(&mut all, leader, add(follower, its)), Some(ErrorCode::DuplicateVoter));
-    assert_eq!(add_voter(&mut all, follower, add(id(4), new)), Some(ErrorCode::NotLeaderOrFollower));
-    assert_eq!(add_voter(&mut all, leader, add(id(4), Uuid::nil())), Some(ErrorCode::InvalidRequest));
+    assert_eq!(
+        add_voter(&mut all, leader, add(follower, its)),
+        Some(ErrorCode::DuplicateVoter)
+    );
+    assert_eq!(
+        add_voter(&mut all, follower, add(id(4), new)),
+        Some(ErrorCode::NotLeaderOrFollower)
+    );
+    assert_eq!(
+        add_voter(&mut all, leader, add(id(4), Uuid::nil())),
+        Some(ErrorCode::InvalidRequest)
+    );
     let without = add(id(4), new).with_listeners(Vec::new());
-    assert_eq!(add_voter(&mut all, leader, without), Some(ErrorCode::InvalidRequest));
+    assert_eq!(
+        add_voter(&mut all, leader, without),
+        Some(ErrorCode::InvalidRequest)
+    );
     let other = Some(StrBytes::from_static_str("other"));
     let foreign = add(id(4), new).with_cluster_id(other);
-    assert_eq!(add_voter(&mut all, leader, foreign), Some(ErrorCode::InconsistentClusterId));
+    assert_eq!(
+        add_voter(&mut all, leader, foreign),
+        Some(ErrorCode::InconsistentClusterId)
+    );
     // Another storage with the same id has not caught up. A node that has stopped falls behind soon.
-    assert_eq!(add_voter(&mut all, leader, add(id(4), Uuid::from_u128(7))), Some(ErrorCode::RequestTimedOut));
+    assert_eq!(
+        add_voter(&mut all, leader, add(id(4), Uuid::from_u128(7))),
+        Some(ErrorCode::RequestTimedOut)
+    );
     all.crash(id(4));
     all.run_for(Duration::from_secs(1));
-    assert_eq!(add_voter(&mut all, leader, add(id(4), new)), Some(ErrorCode::RequestTimedOut));
-    assert_eq!(remove_voter(&mut all, leader, remove(id(4), new)), Some(ErrorCode::VoterNotFound));
+    assert_eq!(
+        add_voter(&mut all, leader, add(id(4), new)),
+        Some(ErrorCode::RequestTimedOut)
+    );
+    assert_eq!(
+        remove_voter(&mut all, leader, remove(id(4), new)),
+        Some(ErrorCode::VoterNotFound)
+    );
     let stranger = remove(follower, Uuid::from_u128(7));
-    assert_eq!(remove_voter(&mut all, leader, stranger), Some(ErrorCode::VoterNotFound));
+    assert_eq!(
+        remove_voter(&mut all, leader, stranger),
+        Some(ErrorCode::VoterNotFound)
+    );
     assert_eq!(voters(&all, leader), [1, 2, 3]);
     let (mut alone, leader) = settled(1, 1);
     let last = remove(leader, directory(&alone, leader));
-    assert_eq!(remove_voter(&mut alone, leader, last), Some(ErrorCode::InvalidRequest));
+    assert_eq!(
+        remove_voter(&mut alone, leader, last),
+        Some(ErrorCode::InvalidRequest)
+    );
 }
 
 #[test]
 fn a_change_is_answered_before_it_is_committed_if_the_request_says_so() {
     let (mut all, leader) = settled(3, 4);
-    let others: Vec<BrokerId> = [1, 2, 3].map(id).into_iter().filter(|node| *node != leader).collect();
-    others.iter().for_each(|node| all.set_cut(leader, *node, true));
+    let others: Vec<BrokerId> = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .filter(|node| *node != leader)
+        .collect();
+    others
+        .iter()
+        .for_each(|node| all.set_cut(leader, *node, true));
     let fourth = directory(&all, id(4));
-    assert_eq!(add_voter(&mut all, leader, add(id(4), fourth).with_ack_when_committed(false)), None);
+    assert_eq!(
+        add_voter(
+            &mut all,
+            leader,
+            add(id(4), fourth).with_ack_when_committed(false)
+        ),
+        None
+    );
     assert!(all.quorum(leader).high_watermark() < all.quorum(leader).log_end_offset());
 }
 
 #[test]
 fn a_second_change_waits_for_the_first() {
     let (mut all, leader) = settled(3, 5);
-    let others: Vec<BrokerId> = [1, 2, 3].map(id).into_iter().filter(|node| *node != leader).collect();
+    let others: Vec<BrokerId> = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .filter(|node| *node != leader)
+        .collect();
     let (fourth, fifth) = (directory(&all, id(4)), directory(&all, id(5)));
-    others.iter().for_each(|node| all.set_cut(leader, *node, true));
+    others
+        .iter()
+        .for_each(|node| all.set_cut(leader, *node, true));
     let token = all.ask(leader, add(id(4), fourth));
-    assert_eq!(voters(&all, leader), [1, 2, 3, 4], "the new voters are in force once appended");
-    assert_eq!(add_voter(&mut all, leader, add(id(5), fifth)), Some(ErrorCode::RequestTimedOut));
+    assert_eq!(
+        voters(&all, leader),
+        [1, 2, 3, 4],
+        "the new voters are in force once appended"
+    );
+    assert_eq!(
+        add_voter(&mut all, leader, add(id(5), fifth)),
+        Some(ErrorCode::RequestTimedOut)
+    );
     // By now two of the four have the record. They are a majority of the three voters before, which no longer counts.
     all.run_for(Duration::from_millis(30));
-    assert_eq!(all.quorum(id(4)).log_end_offset(), all.quorum(leader).log_end_offset());
+    assert_eq!(
+        all.quorum(id(4)).log_end_offset(),
+        all.quorum(leader).log_end_offset()
+    );
     assert!(!all.answers.contains_key(&token), "it is not committed");
-    others.iter().for_each(|node| all.set_cut(leader, *node, false));
+    others
+        .iter()
+        .for_each(|node| all.set_cut(leader, *node, false));
     all.until("an answer", |all| all.answers.contains_key(&token));
     all.commit("b");
     let leader = all.elected();
@@ -235,13 +346,19 @@ fn a_second_change_waits_for_the_first() {
 fn a_change_that_is_cut_from_the_log_never_was() {
     let (mut all, leader) = settled(3, 4);
     all.isolate(leader, true);
-    let gone = [1, 2, 3].map(id).into_iter().find(|node| *node != leader).unwrap();
+    let gone = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .find(|node| *node != leader)
+        .unwrap();
     let request = remove(gone, directory(&all, gone));
     let token = all.ask(leader, request);
     all.run_for(Duration::from_millis(50));
     assert_eq!(voters(&all, leader).len(), 2);
     all.until("another leads", |all| {
-        all.nodes.iter().any(|(id, node)| *id != leader && node.quorum.leadership_established())
+        all.nodes
+            .iter()
+            .any(|(id, node)| *id != leader && node.quorum.leadership_established())
     });
     all.isolate(leader, false);
     all.commit("b");
@@ -260,17 +377,25 @@ fn a_change_that_is_cut_from_the_log_never_was() {
 #[test]
 fn a_voter_that_lost_its_storage_votes_again_only_after_the_others_have_committed_without_it() {
     let (mut all, leader) = settled(3, 3);
-    let others: Vec<_> = [1, 2, 3].map(id).into_iter().filter(|node| *node != leader).collect();
+    let others: Vec<_> = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .filter(|node| *node != leader)
+        .collect();
     let (lost, before) = (others[0], directory(&all, others[0]));
     all.crash(lost);
     all.storages.remove(&lost);
     all.isolate(others[1], true);
     all.start(lost);
-    all.until("it has the log", |all| all.quorum(lost).role_name() == "observer");
+    all.until("it has the log", |all| {
+        all.quorum(lost).role_name() == "observer"
+    });
     all.run_for(Duration::from_secs(3));
     assert_eq!(all.quorum(leader).voter_directory(lost), Some(before));
     all.isolate(others[1], false);
-    all.until("it votes", |all| all.quorum(lost).voter_directory(lost) == Some(directory(all, lost)));
+    all.until("it votes", |all| {
+        all.quorum(lost).voter_directory(lost) == Some(directory(all, lost))
+    });
     all.commit("c");
     assert_eq!(all.quorum(lost).role_name(), "follower");
 }
@@ -278,7 +403,11 @@ fn a_voter_that_lost_its_storage_votes_again_only_after_the_others_have_committe
 #[test]
 fn a_voter_that_lost_its_storage_stands_in_no_election() {
     let (mut all, leader) = settled(3, 3);
-    let lost = [1, 2, 3].map(id).into_iter().find(|node| *node != leader).unwrap();
+    let lost = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .find(|node| *node != leader)
+        .unwrap();
     all.crash(lost);
     all.storages.remove(&lost);
     all.start(lost);
@@ -323,7 +452,11 @@ fn voters_are_known_after_a_start_from_a_snapshot() {
 fn a_new_storage_with_the_longest_log_leads_once_the_majority_is_lost() {
     for wipes_leader in [false, true] {
         let (mut all, leader) = settled(3, 3);
-        let others: Vec<_> = [1, 2, 3].map(id).into_iter().filter(|node| *node != leader).collect();
+        let others: Vec<_> = [1, 2, 3]
+            .map(id)
+            .into_iter()
+            .filter(|node| *node != leader)
+            .collect();
         let (lost, behind) = (others[0], others[1]);
         all.crash(lost);
         all.storages.remove(&lost);
@@ -335,7 +468,9 @@ fn a_new_storage_with_the_longest_log_leads_once_the_majority_is_lost() {
         all.append(leader, "b");
         all.start(lost);
         let end = all.quorum(leader).log_end_offset();
-        all.until("the new storage has the log", |all| all.quorum(lost).log_end_offset() >= end);
+        all.until("the new storage has the log", |all| {
+            all.quorum(lost).log_end_offset() >= end
+        });
         all.crash(leader);
         if wipes_leader {
             all.storages.remove(&leader);

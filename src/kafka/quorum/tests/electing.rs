@@ -18,7 +18,11 @@ fn a_leader_that_ends_is_followed_by_another_in_the_next_epoch() {
         if voters == 2 {
             // One of two voters is no majority.
             all.run_for(Duration::from_secs(5));
-            assert!(all.nodes.values().all(|node| node.quorum.epoch() == epoch), "{}", all.roles());
+            assert!(
+                all.nodes.values().all(|node| node.quorum.epoch() == epoch),
+                "{}",
+                all.roles()
+            );
             all.start(leader);
         }
         let next = all.elected();
@@ -35,14 +39,23 @@ fn a_voter_that_was_cut_off_deposes_nobody_when_it_is_back() {
     let mut all = Nodes::new(3, 3);
     all.commit("a");
     let (leader, epoch) = (all.elected(), all.quorum(id(1)).epoch());
-    let lost = [1, 2, 3].map(id).into_iter().find(|other| *other != leader).unwrap();
+    let lost = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .find(|other| *other != leader)
+        .unwrap();
     all.isolate(lost, true);
-    all.until("it asks for pre-votes", |all| all.quorum(lost).role_name() == "prospective");
+    all.until("it asks for pre-votes", |all| {
+        all.quorum(lost).role_name() == "prospective"
+    });
     all.run_for(Duration::from_secs(5));
     assert_eq!(all.quorum(lost).epoch(), epoch, "it raised its epoch");
     all.isolate(lost, false);
     all.commit("b");
-    assert_eq!((all.leader(), all.quorum(lost).epoch()), (Some(leader), epoch));
+    assert_eq!(
+        (all.leader(), all.quorum(lost).epoch()),
+        (Some(leader), epoch)
+    );
 }
 
 #[test]
@@ -50,7 +63,11 @@ fn a_voter_that_starts_cut_off_deposes_nobody_when_it_is_back() {
     let mut all = Nodes::new(3, 3);
     all.commit("a");
     let (leader, epoch) = (all.elected(), all.quorum(id(1)).epoch());
-    let lost = [1, 2, 3].map(id).into_iter().find(|other| *other != leader).unwrap();
+    let lost = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .find(|other| *other != leader)
+        .unwrap();
     all.isolate(lost, true);
     all.crash(lost);
     all.start(lost);
@@ -58,7 +75,10 @@ fn a_voter_that_starts_cut_off_deposes_nobody_when_it_is_back() {
     assert_eq!(all.quorum(lost).leader(), None);
     all.isolate(lost, false);
     all.commit("b");
-    assert_eq!((all.leader(), all.quorum(lost).epoch()), (Some(leader), epoch));
+    assert_eq!(
+        (all.leader(), all.quorum(lost).epoch()),
+        (Some(leader), epoch)
+    );
 }
 
 #[test]
@@ -66,10 +86,18 @@ fn one_voter_without_the_leader_is_refused_by_one_that_hears_it() {
     let mut all = Nodes::new(3, 3);
     all.commit("a");
     let (leader, epoch) = (all.elected(), all.quorum(id(1)).epoch());
-    let lost = [1, 2, 3].map(id).into_iter().find(|other| *other != leader).unwrap();
+    let lost = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .find(|other| *other != leader)
+        .unwrap();
     all.set_cut(leader, lost, true);
-    all.until("it asks for pre-votes", |all| all.quorum(lost).role_name() == "prospective");
-    all.until("it goes back to its leader", |all| all.quorum(lost).role_name() == "follower");
+    all.until("it asks for pre-votes", |all| {
+        all.quorum(lost).role_name() == "prospective"
+    });
+    all.until("it goes back to its leader", |all| {
+        all.quorum(lost).role_name() == "follower"
+    });
     all.run_for(Duration::from_secs(5));
     assert_eq!(all.quorum(leader).epoch(), epoch);
     assert!(all.quorum(leader).is_leader());
@@ -83,9 +111,15 @@ fn a_leader_without_its_followers_resigns_and_they_elect_another() {
     all.isolate(leader, true);
     all.until("it resigns", |all| !all.quorum(leader).is_leader());
     all.until("another leads", |all| {
-        all.nodes.iter().any(|(id, node)| *id != leader && node.quorum.leadership_established())
+        all.nodes
+            .iter()
+            .any(|(id, node)| *id != leader && node.quorum.leadership_established())
     });
-    assert_eq!(all.quorum(leader).epoch(), epoch, "it can't begin an epoch alone");
+    assert_eq!(
+        all.quorum(leader).epoch(),
+        epoch,
+        "it can't begin an epoch alone"
+    );
     all.isolate(leader, false);
     all.commit("b");
     assert_eq!(all.quorum(leader).epoch(), epoch.next());
@@ -105,7 +139,11 @@ fn the_successor_of_a_leader_that_resigns_is_elected_at_once() {
         assert_ne!(next, leader);
         assert_eq!(all.quorum(next).epoch(), epoch.next());
         // The successor waits for no timeout: the shortest is 300 ms.
-        assert!(all.now.since(resigned_at) < Duration::from_millis(100), "{:?}", all.now.since(resigned_at));
+        assert!(
+            all.now.since(resigned_at) < Duration::from_millis(100),
+            "{:?}",
+            all.now.since(resigned_at)
+        );
     }
 }
 
@@ -114,12 +152,21 @@ fn a_vote_that_could_not_be_stored_is_not_given_when_it_is_asked_for_again() {
     let mut all = Nodes::new(2, 2);
     all.commit("a");
     let leader = all.elected();
-    let other = [1, 2].map(id).into_iter().find(|other| *other != leader).unwrap();
+    let other = [1, 2]
+        .map(id)
+        .into_iter()
+        .find(|other| *other != leader)
+        .unwrap();
     all.break_writes(other, true);
     all.with(leader, |quorum, turn| quorum.resign(turn));
-    all.until("it starts an election", |all| all.quorum(leader).role_name() == "candidate");
+    all.until("it starts an election", |all| {
+        all.quorum(leader).role_name() == "candidate"
+    });
     all.run_for(Duration::from_secs(10));
-    assert!(!all.quorum(leader).is_leader(), "elected with a vote that was never stored");
+    assert!(
+        !all.quorum(leader).is_leader(),
+        "elected with a vote that was never stored"
+    );
     all.break_writes(other, false);
     all.commit("b");
 }
@@ -139,16 +186,24 @@ fn no_vote_is_asked_for_before_a_majority_would_give_it() {
         }
         _ => None,
     };
-    let votes: Vec<(bool, i32)> = all.arrived.iter().filter_map(|(.., request)| kind(request)).collect();
+    let votes: Vec<(bool, i32)> = all
+        .arrived
+        .iter()
+        .filter_map(|(.., request)| kind(request))
+        .collect();
     let epoch = all.nodes.values().next().unwrap().quorum.epoch().0;
     assert_eq!(votes.first(), Some(&(true, epoch - 1)), "{votes:?}");
     let first_vote = votes.iter().position(|vote| *vote == (false, epoch));
-    assert!(first_vote.is_some_and(|at| votes[..at].iter().all(|(pre_vote, _)| *pre_vote)), "{votes:?}");
+    assert!(
+        first_vote.is_some_and(|at| votes[..at].iter().all(|(pre_vote, _)| *pre_vote)),
+        "{votes:?}"
+    );
 }
 
 /// True while a node must not rely on what it has replayed.
 fn doubts(all: &Nodes, node: BrokerId) -> bool {
-    all.quorum(node).is_doubtful(all.quorum(node).high_watermark())
+    all.quorum(node)
+        .is_doubtful(all.quorum(node).high_watermark())
 }
 
 #[test]
@@ -163,14 +218,21 @@ fn a_leader_that_was_away_is_sure_of_itself_when_a_majority_has_said_so_since() 
     all.with(leader, |quorum, turn| quorum.time_jumped(turn, late));
     assert!(doubts(&all));
     all.until("a majority has answered", |all| !doubts(all));
-    assert_eq!((all.leader(), all.quorum(leader).epoch()), (Some(leader), epoch));
+    assert_eq!(
+        (all.leader(), all.quorum(leader).epoch()),
+        (Some(leader), epoch)
+    );
 
     // Fetches that the followers sent before the pause do not count.
-    let followers = [1, 2, 3].map(id).into_iter().filter(|other| *other != leader);
+    let followers = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .filter(|other| *other != leader);
     followers.for_each(|follower| all.set_cut_one_way(leader, follower, true));
     all.arrived.clear();
     all.with(leader, |quorum, turn| quorum.time_jumped(turn, late));
-    let fetched = |(_, to, request): &(_, _, Request)| *to == leader && matches!(request, Request::Fetch(_));
+    let fetched =
+        |(_, to, request): &(_, _, Request)| *to == leader && matches!(request, Request::Fetch(_));
     all.until("a follower's fetch arrives", |all| {
         all.arrived.iter().any(fetched) || !all.quorum(leader).is_leader()
     });
@@ -189,7 +251,11 @@ fn a_follower_that_was_away_does_not_go_by_a_leader_that_is_new_and_knows_little
     let mut all = Nodes::new(3, 3);
     all.commit("a");
     let leader = all.elected();
-    let [away, other] = [1, 2, 3].map(id).into_iter().filter(|id| *id != leader).collect::<Vec<_>>()[..]
+    let [away, other] = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .filter(|id| *id != leader)
+        .collect::<Vec<_>>()[..]
     else {
         unreachable!()
     };
@@ -202,7 +268,9 @@ fn a_follower_that_was_away_does_not_go_by_a_leader_that_is_new_and_knows_little
     all.crash(other);
     all.start(other);
     all.isolate(away, false);
-    all.with(away, |quorum, turn| quorum.time_jumped(turn, Duration::from_millis(700)));
+    all.with(away, |quorum, turn| {
+        quorum.time_jumped(turn, Duration::from_millis(700))
+    });
     let doubts = |all: &Nodes| doubts(all, away);
     assert!(doubts(&all));
     all.until("its check is complete", |all| !doubts(all));
@@ -215,22 +283,48 @@ fn an_observer_that_was_away_does_not_go_by_a_leader_that_the_voters_have_left()
     let mut all = Nodes::new(3, 4);
     all.commit("a");
     let (leader, observer) = (all.elected(), id(4));
-    let voters: Vec<_> = [1, 2, 3].map(id).into_iter().filter(|id| *id != leader).collect();
-    voters.iter().for_each(|voter| all.set_cut(leader, *voter, true));
-    let elected =
-        |all: &Nodes| voters.iter().copied().find(|voter| all.quorum(*voter).leadership_established());
+    let voters: Vec<_> = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .filter(|id| *id != leader)
+        .collect();
+    voters
+        .iter()
+        .for_each(|voter| all.set_cut(leader, *voter, true));
+    let elected = |all: &Nodes| {
+        voters
+            .iter()
+            .copied()
+            .find(|voter| all.quorum(*voter).leadership_established())
+    };
     all.until("another is elected", |all| elected(all).is_some());
     let second = elected(&all).unwrap();
     all.append(second, "b");
-    all.until("that is committed", |all| all.nodes[&second].values.contains(&"b".to_owned()));
-    assert!(all.quorum(leader).is_leader(), "as far as it knows: {}", all.roles());
-    assert_eq!(all.quorum(observer).leader(), Some(leader), "{}", all.roles());
+    all.until("that is committed", |all| {
+        all.nodes[&second].values.contains(&"b".to_owned())
+    });
+    assert!(
+        all.quorum(leader).is_leader(),
+        "as far as it knows: {}",
+        all.roles()
+    );
+    assert_eq!(
+        all.quorum(observer).leader(),
+        Some(leader),
+        "{}",
+        all.roles()
+    );
 
     let late = Duration::from_millis(700);
     all.with(observer, |quorum, turn| quorum.time_jumped(turn, late));
     let doubts = |all: &Nodes| doubts(all, observer);
     all.until("its check is complete", |all| !doubts(all));
-    assert_eq!(all.quorum(observer).leader(), Some(second), "{}", all.roles());
+    assert_eq!(
+        all.quorum(observer).leader(),
+        Some(second),
+        "{}",
+        all.roles()
+    );
     assert_eq!(all.nodes[&observer].values, ["a", "b"]);
 }
 
@@ -239,9 +333,17 @@ fn a_node_that_was_away_hears_of_a_majority_over_links_that_lose_what_it_asks() 
     let mut all = Nodes::new(3, 4);
     all.commit("a");
     let (leader, observer) = (all.elected(), id(4));
-    let voters: Vec<_> = [1, 2, 3].map(id).into_iter().filter(|id| *id != leader).collect();
-    voters.iter().for_each(|voter| all.set_cut_one_way(observer, *voter, true));
-    all.with(observer, |quorum, turn| quorum.time_jumped(turn, Duration::from_millis(700)));
+    let voters: Vec<_> = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .filter(|id| *id != leader)
+        .collect();
+    voters
+        .iter()
+        .for_each(|voter| all.set_cut_one_way(observer, *voter, true));
+    all.with(observer, |quorum, turn| {
+        quorum.time_jumped(turn, Duration::from_millis(700))
+    });
     let doubts = |all: &Nodes| doubts(all, observer);
     all.run_for(Duration::from_millis(300));
     assert!(doubts(&all), "only the leader has answered");
@@ -256,19 +358,30 @@ fn a_voter_that_lost_its_storage_does_not_make_a_node_sure_that_was_away() {
     // By now all voters have announced their directory ids.
     all.run_for(Duration::from_secs(3));
     let (leader, observer) = (all.elected(), id(4));
-    let voters: Vec<_> = [1, 2, 3].map(id).into_iter().filter(|id| *id != leader).collect();
+    let voters: Vec<_> = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .filter(|id| *id != leader)
+        .collect();
     all.crash(voters[0]);
     all.storages.remove(&voters[0]);
     // If it could catch up, it would become a voter again.
     all.set_cut_one_way(voters[0], leader, true);
     all.start(voters[0]);
-    all.until("it knows the epoch", |all| all.quorum(voters[0]).epoch() == all.quorum(leader).epoch());
+    all.until("it knows the epoch", |all| {
+        all.quorum(voters[0]).epoch() == all.quorum(leader).epoch()
+    });
     // The restarted voter forgot its vote. With that vote a later epoch may have begun, unknown to the leader.
     all.set_cut_one_way(observer, voters[1], true);
-    all.with(observer, |quorum, turn| quorum.time_jumped(turn, Duration::from_millis(700)));
+    all.with(observer, |quorum, turn| {
+        quorum.time_jumped(turn, Duration::from_millis(700))
+    });
     let doubts = |all: &Nodes| doubts(all, observer);
     all.run_for(Duration::from_millis(300));
-    assert!(doubts(&all), "only the leader and a former voter have answered");
+    assert!(
+        doubts(&all),
+        "only the leader and a former voter have answered"
+    );
     all.set_cut_one_way(observer, voters[1], false);
     all.until("a majority has answered", |all| !doubts(all));
 }

@@ -21,10 +21,28 @@ const HOP: Duration = Duration::from_millis(1);
 const STORAGE: Duration = Duration::from_millis(2);
 
 enum Happening {
-    Request { from: BrokerId, to: BrokerId, id: RequestId, body: Request },
-    Response { to: BrokerId, from: BrokerId, id: RequestId, result: PeerResult },
-    Io { node: BrokerId, life: u64, io: IoId, op: IoOp },
-    Wake { node: BrokerId, life: u64 },
+    Request {
+        from: BrokerId,
+        to: BrokerId,
+        id: RequestId,
+        body: Request,
+    },
+    Response {
+        to: BrokerId,
+        from: BrokerId,
+        id: RequestId,
+        result: PeerResult,
+    },
+    Io {
+        node: BrokerId,
+        life: u64,
+        io: IoId,
+        op: IoOp,
+    },
+    Wake {
+        node: BrokerId,
+        life: u64,
+    },
 }
 
 pub struct Node {
@@ -108,9 +126,20 @@ impl Nodes {
         let mut recovered = self.storages.entry(id).or_default().recovered().into();
         self.lives += 1;
         let mut fx = Effects::default();
-        let turn = &mut Turn { now: self.now, fx: &mut fx };
+        let turn = &mut Turn {
+            now: self.now,
+            fx: &mut fx,
+        };
         let quorum = Quorum::open(turn, &config, &mut recovered, Rng::new(self.lives));
-        self.nodes.insert(id, Node { quorum, values: Vec::new(), fx, life: self.lives });
+        self.nodes.insert(
+            id,
+            Node {
+                quorum,
+                values: Vec::new(),
+                fx,
+                life: self.lives,
+            },
+        );
         self.settle(id);
     }
 
@@ -118,7 +147,10 @@ impl Nodes {
     pub fn crash(&mut self, id: BrokerId) {
         self.nodes.remove(&id);
         self.ending.remove(&id);
-        let of_it = self.waiting.extract_if(.., |_, (_, at, _)| *at == id).collect::<Vec<_>>();
+        let of_it = self
+            .waiting
+            .extract_if(.., |_, (_, at, _)| *at == id)
+            .collect::<Vec<_>>();
         for (_, (asker, at, request)) in of_it {
             self.push(
                 HOP,
@@ -181,9 +213,16 @@ impl Nodes {
 
     /// The leader that all running nodes agree on, once its epoch has begun.
     pub fn leader(&self) -> Option<BrokerId> {
-        let leader =
-            self.nodes.values().find(|node| node.quorum.leadership_established())?.quorum.leader()?;
-        self.nodes.values().all(|node| node.quorum.leader() == Some(leader)).then_some(leader)
+        let leader = self
+            .nodes
+            .values()
+            .find(|node| node.quorum.leadership_established())?
+            .quorum
+            .leader()?;
+        self.nodes
+            .values()
+            .all(|node| node.quorum.leader() == Some(leader))
+            .then_some(leader)
     }
 
     pub fn elected(&mut self) -> BrokerId {
@@ -196,7 +235,9 @@ impl Nodes {
         let leader = self.elected();
         self.append(leader, value);
         self.until("all have replayed it", |all| {
-            all.nodes.values().all(|node| node.values.last().is_some_and(|last| last == value))
+            all.nodes
+                .values()
+                .all(|node| node.values.last().is_some_and(|last| last == value))
         });
     }
 
@@ -205,7 +246,15 @@ impl Nodes {
         let mut batch = BatchBuilder::new(BatchOptions::default());
         batch.push(now.as_timestamp(), None, Some(value.as_bytes()), &[]);
         let node = self.nodes.get_mut(&leader).unwrap();
-        node.quorum.append(&mut Turn { now, fx: &mut node.fx }, &batch.build()).unwrap();
+        node.quorum
+            .append(
+                &mut Turn {
+                    now,
+                    fx: &mut node.fx,
+                },
+                &batch.build(),
+            )
+            .unwrap();
         self.settle(leader);
     }
 
@@ -213,7 +262,13 @@ impl Nodes {
     pub fn with(&mut self, id: BrokerId, act: impl FnOnce(&mut Quorum, &mut Turn<'_>)) {
         let now = self.now;
         let node = self.nodes.get_mut(&id).unwrap();
-        act(&mut node.quorum, &mut Turn { now, fx: &mut node.fx });
+        act(
+            &mut node.quorum,
+            &mut Turn {
+                now,
+                fx: &mut node.fx,
+            },
+        );
         self.settle(id);
     }
 
@@ -239,22 +294,33 @@ impl Nodes {
 
     pub fn roles(&self) -> String {
         let role = |(id, node): (&BrokerId, &Node)| {
-            format!("{id} is {} in epoch {}", node.quorum.role_name(), node.quorum.epoch())
+            format!(
+                "{id} is {} in epoch {}",
+                node.quorum.role_name(),
+                node.quorum.epoch()
+            )
         };
         self.nodes.iter().map(role).collect::<Vec<_>>().join(", ")
     }
 
     fn push(&mut self, after: Duration, happening: Happening) {
         self.sequence += 1;
-        self.queue.insert((self.now + after, self.sequence), happening);
+        self.queue
+            .insert((self.now + after, self.sequence), happening);
     }
 
     fn step(&mut self, until: Instant) -> bool {
-        let Some((&(at, _), _)) = self.queue.first_key_value().filter(|((at, _), _)| *at <= until) else {
+        let Some((&(at, _), _)) = self
+            .queue
+            .first_key_value()
+            .filter(|((at, _), _)| *at <= until)
+        else {
             self.now = until;
             return false;
         };
-        let Some((_, happening)) = self.queue.pop_first() else { return false };
+        let Some((_, happening)) = self.queue.pop_first() else {
+            return false;
+        };
         self.now = self.now.max(at);
         match happening {
             Happening::Request { from, to, id, body } => {
@@ -266,9 +332,16 @@ impl Nodes {
                     self.with(to, |quorum, turn| serve(quorum, turn, token, body));
                 }
             }
-            Happening::Response { to, from, id, result } => {
+            Happening::Response {
+                to,
+                from,
+                id,
+                result,
+            } => {
                 if self.outstanding.remove(&(to, id)) && self.nodes.contains_key(&to) {
-                    self.with(to, |quorum, turn| quorum.handle_response(turn, id, from, result));
+                    self.with(to, |quorum, turn| {
+                        quorum.handle_response(turn, id, from, result)
+                    });
                 }
             }
             Happening::Io { node, life, io, op } => {
@@ -280,7 +353,8 @@ impl Nodes {
                         self.crash(node);
                         return true;
                     }
-                    let refused = (op.log() == Some(LogId::SNAPSHOTS) && self.refusing.contains(&node))
+                    let refused = (op.log() == Some(LogId::SNAPSHOTS)
+                        && self.refusing.contains(&node))
                         || (!matches!(op, IoOp::Read { .. }) && self.broken.contains(&node));
                     let result = match refused {
                         true => IoResult::Failed(IoError::QuotaExceeded),
@@ -309,8 +383,13 @@ impl Nodes {
 
     fn settle(&mut self, id: BrokerId) {
         let now = self.now;
-        let Some(node) = self.nodes.get_mut(&id) else { return };
-        let turn = &mut Turn { now, fx: &mut node.fx };
+        let Some(node) = self.nodes.get_mut(&id) else {
+            return;
+        };
+        let turn = &mut Turn {
+            now,
+            fx: &mut node.fx,
+        };
         node.quorum.tick(turn);
         while let Some(committed) = node.quorum.next_committed(turn) {
             match committed {
@@ -319,7 +398,11 @@ impl Nodes {
             }
         }
         if node.quorum.wants_snapshot(now) {
-            let values = node.values.iter().map(|value| Bytes::from(value.clone())).collect();
+            let values = node
+                .values
+                .iter()
+                .map(|value| Bytes::from(value.clone()))
+                .collect();
             node.quorum.write_snapshot(turn, values);
         }
         let life = node.life;
@@ -331,20 +414,48 @@ impl Nodes {
         );
         node.fx.events.clear();
         for (io, _, op) in ios {
-            self.push(STORAGE, Happening::Io { node: id, life, io, op });
+            self.push(
+                STORAGE,
+                Happening::Io {
+                    node: id,
+                    life,
+                    io,
+                    op,
+                },
+            );
         }
         for request in requests {
             let (to, request_id) = (request.to, request.id);
             self.outstanding.insert((id, request_id));
-            let late =
-                Happening::Response { to: id, from: to, id: request_id, result: Err(PeerError::TimedOut) };
+            let late = Happening::Response {
+                to: id,
+                from: to,
+                id: request_id,
+                result: Err(PeerError::TimedOut),
+            };
             self.push(request.timeout, late);
             if !self.nodes.contains_key(&to) {
                 let result = Err(PeerError::Disconnected);
-                self.push(HOP, Happening::Response { to: id, from: to, id: request_id, result });
+                self.push(
+                    HOP,
+                    Happening::Response {
+                        to: id,
+                        from: to,
+                        id: request_id,
+                        result,
+                    },
+                );
             } else if !self.cut.contains(&(id, to)) {
                 let body = request.body;
-                self.push(HOP, Happening::Request { from: id, to, id: request_id, body });
+                self.push(
+                    HOP,
+                    Happening::Request {
+                        from: id,
+                        to,
+                        id: request_id,
+                        body,
+                    },
+                );
             }
         }
         for (token, reply) in replies {
@@ -360,14 +471,29 @@ impl Nodes {
                 continue;
             };
             if !self.cut.contains(&(id, asker)) {
-                self.push(HOP, Happening::Response { to: asker, from: at, id: request, result });
+                self.push(
+                    HOP,
+                    Happening::Response {
+                        to: asker,
+                        from: at,
+                        id: request,
+                        result,
+                    },
+                );
             }
         }
         if let Some(at) = deadline {
             if at <= now {
-                let before = if self.due_still.0 == now { self.due_still.1 } else { 0 };
+                let before = if self.due_still.0 == now {
+                    self.due_still.1
+                } else {
+                    0
+                };
                 self.due_still = (now, before + 1);
-                assert!(before < 1000, "node {id} spins: the work that it wakes for stays due");
+                assert!(
+                    before < 1000,
+                    "node {id} spins: the work that it wakes for stays due"
+                );
             }
             self.push(at.since(now), Happening::Wake { node: id, life });
         }
@@ -376,9 +502,13 @@ impl Nodes {
 
 /// The values of all batches that are not control batches.
 pub fn values(bytes: &Bytes) -> Vec<String> {
-    let data = batches(bytes).map_while(Result::ok).filter(|(header, _)| !header.is_control());
+    let data = batches(bytes)
+        .map_while(Result::ok)
+        .filter(|(header, _)| !header.is_control());
     let records = data.flat_map(|(_, range)| decode_records(&bytes.slice(range)).unwrap());
-    records.map(|record| String::from_utf8(record.value.unwrap().to_vec()).unwrap()).collect()
+    records
+        .map(|record| String::from_utf8(record.value.unwrap().to_vec()).unwrap())
+        .collect()
 }
 
 /// Hands a request to the quorum as a broker does.
@@ -388,7 +518,14 @@ fn serve(quorum: &mut Quorum, turn: &mut Turn<'_>, token: ReplyToken, request: R
         Request::Fetch(fetch) => quorum.handle_fetch(turn, token, &fetch),
         request => match request.for_part() {
             PartRequest::Quorum(request) => {
-                quorum.handle_request(request, Call { turn: turn.reborrow(), token, version });
+                quorum.handle_request(
+                    request,
+                    Call {
+                        turn: turn.reborrow(),
+                        token,
+                        version,
+                    },
+                );
             }
             other => panic!("{other:?}"),
         },

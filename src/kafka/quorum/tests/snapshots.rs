@@ -14,7 +14,9 @@ const SMALL: [(&str, &str); 2] = [
 ];
 
 fn end(all: &Nodes, node: BrokerId) -> Option<Offset> {
-    all.quorum(node).latest_snapshot().map(|snapshot| snapshot.id.end)
+    all.quorum(node)
+        .latest_snapshot()
+        .map(|snapshot| snapshot.id.end)
 }
 
 fn start(all: &Nodes, node: BrokerId) -> Offset {
@@ -37,17 +39,28 @@ fn the_log_loses_its_beginning_to_snapshots_and_a_node_starts_from_them() {
     commit(&mut all, 0, 60);
     all.run_for(Duration::from_millis(100));
     for node in [1, 2, 3, 4].map(id) {
-        assert!(start(&all, node) > Offset::ZERO && end(&all, node) > Some(start(&all, node)), "{node}");
+        assert!(
+            start(&all, node) > Offset::ZERO && end(&all, node) > Some(start(&all, node)),
+            "{node}"
+        );
         // Storage has only the log since the second-last snapshot, with the chunk that this log begins in.
         let chunks = all.storages[&node].chunks(LogId::METADATA);
-        assert!(chunks.len() < 60 && chunks[0].base <= start(&all, node), "{node}");
+        assert!(
+            chunks.len() < 60 && chunks[0].base <= start(&all, node),
+            "{node}"
+        );
         assert!(chunks[0].base > Offset::ZERO);
     }
     for node in [1, 2, 3, 4].map(id) {
         let end = end(&all, node);
         all.crash(node);
         all.start(node);
-        assert_eq!(all.quorum(node).latest_snapshot().map(|snapshot| snapshot.id.end), end);
+        assert_eq!(
+            all.quorum(node)
+                .latest_snapshot()
+                .map(|snapshot| snapshot.id.end),
+            end
+        );
     }
     commit(&mut all, 60, 61);
     for node in all.nodes.values() {
@@ -60,7 +73,11 @@ fn who_is_behind_the_leaders_log_fetches_its_snapshot_in_pieces() {
     let mut all = Nodes::with_configs(3, 3, &SMALL);
     commit(&mut all, 0, 2);
     let leader = all.elected();
-    let late = [1, 2, 3].map(id).into_iter().find(|other| *other != leader).unwrap();
+    let late = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .find(|other| *other != leader)
+        .unwrap();
     all.crash(late);
     commit(&mut all, 2, 60);
     assert!(start(&all, leader) > Offset(10));
@@ -75,7 +92,10 @@ fn who_is_behind_the_leaders_log_fetches_its_snapshot_in_pieces() {
         let asked = |(from, _, request): &&(BrokerId, BrokerId, tabmq_protocol::Request)| {
             *from == node && matches!(request, tabmq_protocol::Request::FetchSnapshot(_))
         };
-        assert!(all.arrived[before..].iter().filter(asked).count() > 3, "in pieces");
+        assert!(
+            all.arrived[before..].iter().filter(asked).count() > 3,
+            "in pieces"
+        );
     }
     // After a restart, both nodes continue from their snapshots.
     for node in [late, id(4)] {
@@ -93,7 +113,11 @@ fn a_node_that_ends_at_any_operation_finds_the_old_state_or_the_new() {
         let mut all = Nodes::with_configs(3, 3, &SMALL);
         commit(&mut all, 0, 2);
         let leader = all.elected();
-        let late = [1, 2, 3].map(id).into_iter().find(|other| *other != leader).unwrap();
+        let late = [1, 2, 3]
+            .map(id)
+            .into_iter()
+            .find(|other| *other != leader)
+            .unwrap();
         all.crash(late);
         commit(&mut all, 2, 40);
         all.start(late);
@@ -105,7 +129,11 @@ fn a_node_that_ends_at_any_operation_finds_the_old_state_or_the_new() {
         }
         all.start(late);
         commit(&mut all, 41, 43);
-        assert_eq!(all.nodes[&late].values, numbers(43), "after {ios} operations");
+        assert_eq!(
+            all.nodes[&late].values,
+            numbers(43),
+            "after {ios} operations"
+        );
     }
     // A leader writes a snapshot, and crashes in the same way.
     for ios in 0..40 {
@@ -124,7 +152,11 @@ fn a_node_that_ends_at_any_operation_finds_the_old_state_or_the_new() {
         all.elected();
         all.run_for(Duration::from_millis(50));
         let values = &all.nodes[&id(1)].values;
-        assert!(values.len() + 2 >= next, "{} of {next} after {ios} operations", values.len());
+        assert!(
+            values.len() + 2 >= next,
+            "{} of {next} after {ios} operations",
+            values.len()
+        );
         assert_eq!(values, &numbers(values.len()));
     }
 }
@@ -158,7 +190,11 @@ fn an_old_log_gets_a_snapshot_by_time() {
     let first = end(&all, id(1));
     assert!(first.is_some());
     all.run_for(Duration::from_secs(5));
-    assert_eq!(end(&all, id(1)), first, "nothing was written since the snapshot");
+    assert_eq!(
+        end(&all, id(1)),
+        first,
+        "nothing was written since the snapshot"
+    );
 }
 
 #[test]
@@ -175,9 +211,14 @@ fn a_piece_that_is_not_there_is_refused() {
             .with_current_leader_epoch(epoch)
             .with_position(position)
             .with_snapshot_id(named);
-        let topic = fetch_snapshot_request::TopicSnapshot::default().with_partitions(vec![partition]);
-        let token =
-            all.ask(id(1), FetchSnapshotRequest::default().with_max_bytes(100).with_topics(vec![topic]));
+        let topic =
+            fetch_snapshot_request::TopicSnapshot::default().with_partitions(vec![partition]);
+        let token = all.ask(
+            id(1),
+            FetchSnapshotRequest::default()
+                .with_max_bytes(100)
+                .with_topics(vec![topic]),
+        );
         match all.answers.remove(&token) {
             Some(Response::FetchSnapshot(body)) => body.topics[0].partitions[0].clone(),
             other => panic!("{other:?}"),
@@ -185,13 +226,31 @@ fn a_piece_that_is_not_there_is_refused() {
     };
     let (end, size) = (snapshot.id.end, snapshot.bytes.len() as i64);
     let piece = ask(end, 50, epoch.0);
-    assert_eq!((piece.error_code, piece.size, piece.position), (0, size, 50));
+    assert_eq!(
+        (piece.error_code, piece.size, piece.position),
+        (0, size, 50)
+    );
     assert_eq!(piece.unaligned_records, snapshot.bytes.slice(50..150));
-    assert_eq!(ask(end.plus(1), 0, epoch.0).error_code, ErrorCode::SnapshotNotFound.code());
-    assert_eq!(ask(end, size, epoch.0).error_code, ErrorCode::PositionOutOfRange.code());
-    assert_eq!(ask(end, -1, epoch.0).error_code, ErrorCode::PositionOutOfRange.code());
-    assert_eq!(ask(end, 0, epoch.0 - 1).error_code, ErrorCode::FencedLeaderEpoch.code());
-    assert_eq!(ask(end, 0, epoch.0 + 1).error_code, ErrorCode::UnknownLeaderEpoch.code());
+    assert_eq!(
+        ask(end.plus(1), 0, epoch.0).error_code,
+        ErrorCode::SnapshotNotFound.code()
+    );
+    assert_eq!(
+        ask(end, size, epoch.0).error_code,
+        ErrorCode::PositionOutOfRange.code()
+    );
+    assert_eq!(
+        ask(end, -1, epoch.0).error_code,
+        ErrorCode::PositionOutOfRange.code()
+    );
+    assert_eq!(
+        ask(end, 0, epoch.0 - 1).error_code,
+        ErrorCode::FencedLeaderEpoch.code()
+    );
+    assert_eq!(
+        ask(end, 0, epoch.0 + 1).error_code,
+        ErrorCode::UnknownLeaderEpoch.code()
+    );
 }
 
 #[test]
@@ -199,7 +258,11 @@ fn a_failed_write_of_a_fetched_snapshot_begins_it_again() {
     let mut all = Nodes::with_configs(3, 3, &SMALL);
     commit(&mut all, 0, 2);
     let leader = all.elected();
-    let late = [1, 2, 3].map(id).into_iter().find(|other| *other != leader).unwrap();
+    let late = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .find(|other| *other != leader)
+        .unwrap();
     all.crash(late);
     commit(&mut all, 2, 40);
     all.start(late);
@@ -230,7 +293,11 @@ fn a_snapshot_whose_write_is_torn_does_not_count() {
             all.elected();
             all.run_for(Duration::from_millis(50));
             let values = &all.nodes[&id(1)].values;
-            assert_eq!(values, &numbers(values.len()), "seed {seed}, after {ios} operations");
+            assert_eq!(
+                values,
+                &numbers(values.len()),
+                "seed {seed}, after {ios} operations"
+            );
         }
     }
 }
@@ -241,7 +308,11 @@ fn a_node_that_could_not_store_a_snapshot_rests_while_no_leader_is_there() {
     let mut all = Nodes::with_configs(3, 3, &SMALL);
     commit(&mut all, 0, 2);
     let leader = all.elected();
-    let late = [1, 2, 3].map(id).into_iter().find(|other| *other != leader).unwrap();
+    let late = [1, 2, 3]
+        .map(id)
+        .into_iter()
+        .find(|other| *other != leader)
+        .unwrap();
     all.crash(late);
     commit(&mut all, 2, 40);
     all.start(late);

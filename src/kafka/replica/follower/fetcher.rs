@@ -23,7 +23,9 @@ use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, Topic
 use tabmq_effects::{Asker, Lane, RequestId, Turn};
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::fetch_session::{FetchSession, SessionRequest};
-use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic, ReplicaState};
+use tabmq_protocol::messages::fetch_request::{
+    FetchPartition, FetchTopic, ForgottenTopic, ReplicaState,
+};
 use tabmq_protocol::messages::{self, FetchRequest};
 
 /// Maximum number of requests in flight to one leader. `FETCHES_UNTIL_BELIEVED` in `leader` depends on it.
@@ -72,7 +74,9 @@ struct Backoff {
 
 impl Backoff {
     fn failed(&mut self, now: Instant) {
-        let pause = BACKOFF_MIN.saturating_mul(1 << self.failures.min(16)).min(BACKOFF_MAX);
+        let pause = BACKOFF_MIN
+            .saturating_mul(1 << self.failures.min(16))
+            .min(BACKOFF_MAX);
         self.failures += 1;
         self.until = Some(now + pause);
     }
@@ -181,12 +185,18 @@ impl Fetcher {
         while let Some(log) = self.pauses.pop_due(now) {
             self.marked.insert(log);
         }
-        if self.in_flight.len() >= IN_FLIGHT_MAX || self.backoff.holds(now) || !self.session.may_request() {
+        if self.in_flight.len() >= IN_FLIGHT_MAX
+            || self.backoff.holds(now)
+            || !self.session.may_request()
+        {
             return None;
         }
         let mut settling = 0;
         for log in std::mem::take(&mut self.marked) {
-            let pauses = self.partitions.get(&log).is_none_or(|backoff| backoff.holds(now));
+            let pauses = self
+                .partitions
+                .get(&log)
+                .is_none_or(|backoff| backoff.holds(now));
             match position(log).filter(|_| !pauses) {
                 Some(position) => self.session.set(log, position),
                 None => {
@@ -197,9 +207,11 @@ impl Fetcher {
         }
         if settling > 0 {
             let (least, most) = SETTLING_WAIT_MS;
-            self.waits_until.get_or_insert(now + Duration::from_millis(settling.clamp(least, most)));
+            self.waits_until
+                .get_or_insert(now + Duration::from_millis(settling.clamp(least, most)));
         }
-        let is_wanted = self.in_flight.is_empty() && self.waits_until.is_none_or(|until| until <= now);
+        let is_wanted =
+            self.in_flight.is_empty() && self.waits_until.is_none_or(|until| until <= now);
         if self.session.is_empty() || !(is_wanted || self.session.has_news()) {
             return None;
         }
@@ -209,17 +221,31 @@ impl Fetcher {
             self.sessions += 1;
         }
         let request = self.session.request();
-        for earlier in self.in_flight.values_mut().filter(|earlier| earlier.session == self.sessions) {
+        for earlier in self
+            .in_flight
+            .values_mut()
+            .filter(|earlier| earlier.session == self.sessions)
+        {
             for (log, position) in &request.before {
                 earlier.before.entry(*log).or_insert(*position);
             }
         }
         // A second request needs the session's id, so the request that opens the session must not wait.
-        let wait_max = if opens { Duration::ZERO } else { settings.wait_max };
+        let wait_max = if opens {
+            Duration::ZERO
+        } else {
+            settings.wait_max
+        };
         let body = wire_request(settings, wait_max, request);
         let (lane, timeout) = (Lane::ReplicaFetch, settings.timeout);
-        let id = turn.fx.request(Asker::Followers, self.leader, lane, body.into(), timeout);
-        let sent = InFlight { session: self.sessions, opens, before: SortedMap::new() };
+        let id = turn
+            .fx
+            .request(Asker::Followers, self.leader, lane, body.into(), timeout);
+        let sent = InFlight {
+            session: self.sessions,
+            opens,
+            before: SortedMap::new(),
+        };
         self.in_flight.insert(id, sent);
         Some(id)
     }
@@ -234,7 +260,15 @@ impl Fetcher {
     pub(crate) fn position(&self, asked: &Asked, log: LogId) -> Option<Position> {
         let Asked(request) = asked;
         let counts = request.session == self.sessions && self.partitions.contains_key(&log);
-        counts.then(|| request.before.get(&log).or(self.session.sent(&log)).copied()).flatten()
+        counts
+            .then(|| {
+                request
+                    .before
+                    .get(&log)
+                    .or(self.session.sent(&log))
+                    .copied()
+            })
+            .flatten()
     }
 
     /// The leader could not be reached.
@@ -290,7 +324,10 @@ impl Fetcher {
         if self.backoff.holds(now) {
             return self.backoff.until;
         }
-        earliest(self.pauses.next(), self.waits_until.filter(|until| *until > now))
+        earliest(
+            self.pauses.next(),
+            self.waits_until.filter(|until| *until > now),
+        )
     }
 
     /// The partitions fetched from this leader.
@@ -316,17 +353,25 @@ fn wire_request(
             .with_partition_max_bytes(settings.partition_bytes_max);
         match topics.last_mut() {
             Some(topic) if topic.topic_id == log.topic_id.0 => topic.partitions.push(partition),
-            _ => topics
-                .push(FetchTopic::default().with_topic_id(log.topic_id.0).with_partitions(vec![partition])),
+            _ => topics.push(
+                FetchTopic::default()
+                    .with_topic_id(log.topic_id.0)
+                    .with_partitions(vec![partition]),
+            ),
         }
     }
     let mut forgotten: SortedMap<TopicId, Vec<i32>> = SortedMap::new();
     for log in request.forgotten {
-        forgotten.entry(log.topic_id).or_default().push(log.partition.0);
+        forgotten
+            .entry(log.topic_id)
+            .or_default()
+            .push(log.partition.0);
     }
-    let forgotten = forgotten
-        .into_iter()
-        .map(|(id, partitions)| ForgottenTopic::default().with_topic_id(id.0).with_partitions(partitions));
+    let forgotten = forgotten.into_iter().map(|(id, partitions)| {
+        ForgottenTopic::default()
+            .with_topic_id(id.0)
+            .with_partitions(partitions)
+    });
     let follower = ReplicaState::default()
         .with_replica_id(messages::BrokerId(settings.node_id.0))
         .with_replica_epoch(settings.broker_epoch.map_or(-1, |epoch| epoch.0));
@@ -360,7 +405,10 @@ mod tests {
     };
 
     fn log(partition: i32) -> LogId {
-        LogId { topic_id: TopicId::METADATA, partition: PartitionIndex(partition) }
+        LogId {
+            topic_id: TopicId::METADATA,
+            partition: PartitionIndex(partition),
+        }
     }
 
     fn at(offset: i64) -> Option<Position> {
@@ -382,17 +430,37 @@ mod tests {
         position: impl Fn(LogId) -> Option<Position>,
         fx: &mut Effects,
     ) -> Option<RequestId> {
-        fetcher.send(&mut Turn { now: Instant(now), fx }, &SETTINGS, position)
+        fetcher.send(
+            &mut Turn {
+                now: Instant(now),
+                fx,
+            },
+            &SETTINGS,
+            position,
+        )
     }
 
     /// Session id, epoch, partitions and removed partitions of the last request.
     fn said(fx: &Effects) -> (i32, i32, Vec<i32>, Vec<i32>) {
-        let Some(Request::Fetch(body)) = fx.requests.back().map(|request| request.body.clone()) else {
+        let Some(Request::Fetch(body)) = fx.requests.back().map(|request| request.body.clone())
+        else {
             panic!("no fetch")
         };
-        let named = body.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.partition);
-        let forgotten = body.forgotten_topics_data.iter().flat_map(|topic| topic.partitions.clone());
-        (body.session_epoch, body.max_wait_ms, named.collect(), forgotten.collect())
+        let named = body
+            .topics
+            .iter()
+            .flat_map(|topic| &topic.partitions)
+            .map(|p| p.partition);
+        let forgotten = body
+            .forgotten_topics_data
+            .iter()
+            .flat_map(|topic| topic.partitions.clone());
+        (
+            body.session_epoch,
+            body.max_wait_ms,
+            named.collect(),
+            forgotten.collect(),
+        )
     }
 
     /// A fetcher with an open session for partition 0 and no request in flight.
@@ -413,12 +481,18 @@ mod tests {
         let (mut fetcher, mut fx) = opened();
         assert!(send(&mut fetcher, 0, at_zero, &mut fx).is_some());
         assert_eq!(said(&fx), (1, 500, vec![], vec![]));
-        assert!(send(&mut fetcher, 0, at_zero, &mut fx).is_none(), "nothing is new");
+        assert!(
+            send(&mut fetcher, 0, at_zero, &mut fx).is_none(),
+            "nothing is new"
+        );
         fetcher.add(log(1));
         let second = send(&mut fetcher, 0, at_zero, &mut fx).unwrap();
         assert_eq!(said(&fx), (2, 500, vec![1], vec![]));
         fetcher.add(log(2));
-        assert!(send(&mut fetcher, 0, at_zero, &mut fx).is_none(), "two are under way");
+        assert!(
+            send(&mut fetcher, 0, at_zero, &mut fx).is_none(),
+            "two are under way"
+        );
         fetcher.finished(second).unwrap();
         assert!(send(&mut fetcher, 0, at_zero, &mut fx).is_some());
         assert_eq!(fetcher.logs(), SortedSet::from([log(0), log(1), log(2)]));
@@ -433,7 +507,10 @@ mod tests {
         let settling = |id: LogId| at(0).filter(|_| id != log(0));
         let second = send(&mut fetcher, 0, settling, &mut fx).unwrap();
         assert_eq!(said(&fx), (2, 500, vec![1], vec![0]));
-        let (first, second) = (fetcher.finished(first).unwrap(), fetcher.finished(second).unwrap());
+        let (first, second) = (
+            fetcher.finished(first).unwrap(),
+            fetcher.finished(second).unwrap(),
+        );
         assert_eq!(fetcher.position(&first, log(0)), at(0));
         assert_eq!(fetcher.position(&second, log(0)), None);
         fetcher.look_at(log(0));
@@ -442,7 +519,8 @@ mod tests {
     }
 
     #[test]
-    fn a_request_that_would_only_remove_a_settling_partition_waits_for_its_write_but_not_for_long() {
+    fn a_request_that_would_only_remove_a_settling_partition_waits_for_its_write_but_not_for_long()
+    {
         let settling = |id: LogId| at(0).filter(|_| id != log(0));
         for is_slow in [false, true] {
             let (mut fetcher, mut fx) = opened();
@@ -479,7 +557,8 @@ mod tests {
     }
 
     #[test]
-    fn after_a_lost_response_a_new_session_has_all_partitions_and_responses_to_the_old_one_are_dropped() {
+    fn after_a_lost_response_a_new_session_has_all_partitions_and_responses_to_the_old_one_are_dropped()
+     {
         let (mut fetcher, mut fx) = opened();
         let first = send(&mut fetcher, 0, at_zero, &mut fx).unwrap();
         fetcher.add(log(1));
@@ -491,7 +570,10 @@ mod tests {
         let late = fetcher.finished(second).unwrap();
         assert_eq!(fetcher.position(&late, log(0)), None);
         fetcher.leader_failed(Instant(5), &late);
-        assert!(send(&mut fetcher, 500, at_zero, &mut fx).is_none(), "the new one is opening");
+        assert!(
+            send(&mut fetcher, 500, at_zero, &mut fx).is_none(),
+            "the new one is opening"
+        );
     }
 
     #[test]

@@ -35,9 +35,13 @@ impl Followers {
         for fetcher in self.fetchers.values_mut() {
             fetcher.remove(log);
         }
-        self.fetchers.retain(|id, fetcher| !fetcher.is_empty() || Some(*id) == leader);
+        self.fetchers
+            .retain(|id, fetcher| !fetcher.is_empty() || Some(*id) == leader);
         if let Some(leader) = leader {
-            self.fetchers.entry(leader).or_insert_with(|| Fetcher::new(leader)).add(log);
+            self.fetchers
+                .entry(leader)
+                .or_insert_with(|| Fetcher::new(leader))
+                .add(log);
             self.due = true;
         }
     }
@@ -85,14 +89,19 @@ impl Followers {
             min_bytes: i32::try_from(config.replica_fetch_min_bytes()).unwrap_or(i32::MAX),
             response_bytes_max: match replicas.storage_full {
                 true => FULL_FETCH_BYTES,
-                false => i32::try_from(config.replica_fetch_response_max_bytes()).unwrap_or(i32::MAX),
+                false => {
+                    i32::try_from(config.replica_fetch_response_max_bytes()).unwrap_or(i32::MAX)
+                }
             },
-            partition_bytes_max: i32::try_from(config.replica_fetch_max_bytes()).unwrap_or(i32::MAX),
+            partition_bytes_max: i32::try_from(config.replica_fetch_max_bytes())
+                .unwrap_or(i32::MAX),
             timeout: (wait_max + ANSWER_TIME).max(config.replica_lag_time_max() / 2),
         };
         self.deadline = None;
         for fetcher in self.fetchers.values_mut() {
-            fetcher.send(turn, &settings, |log| position(replicas.partitions.get(&log)?));
+            fetcher.send(turn, &settings, |log| {
+                position(replicas.partitions.get(&log)?)
+            });
             self.deadline = earliest(self.deadline, fetcher.next_deadline(turn.now));
         }
     }
@@ -105,8 +114,12 @@ impl Followers {
         (id, from): (RequestId, BrokerId),
         result: PeerResult,
     ) {
-        let Some(fetcher) = self.fetchers.get_mut(&from) else { return };
-        let Some(asked) = fetcher.finished(id) else { return };
+        let Some(fetcher) = self.fetchers.get_mut(&from) else {
+            return;
+        };
+        let Some(asked) = fetcher.finished(id) else {
+            return;
+        };
         self.due = true;
         let response = match result {
             Ok(Response::Fetch(response)) => response,
@@ -114,7 +127,9 @@ impl Followers {
         };
         match ErrorCode::try_from_code(response.error_code) {
             None => fetcher.leader_answered(&asked, response.session_id),
-            Some(error @ (ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch)) => {
+            Some(
+                error @ (ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch),
+            ) => {
                 return fetcher.session_lost(&asked, error);
             }
             Some(_) => return fetcher.leader_failed(turn.now, &asked),
@@ -122,8 +137,13 @@ impl Followers {
         for topic in response.responses {
             for data in topic.partitions {
                 let partition = PartitionIndex(data.partition_index);
-                let log = LogId { topic_id: TopicId(topic.topic_id), partition };
-                let Some(asked) = fetcher.position(&asked, log) else { continue };
+                let log = LogId {
+                    topic_id: TopicId(topic.topic_id),
+                    partition,
+                };
+                let Some(asked) = fetcher.position(&asked, log) else {
+                    continue;
+                };
                 match take_fetched(replicas, turn, log, asked, data) {
                     Outcome::Taken => fetcher.succeeded(log),
                     Outcome::Failed => fetcher.failed(turn.now, log),
@@ -141,8 +161,12 @@ fn take_fetched(
     asked: Position,
     data: PartitionData,
 ) -> Outcome {
-    let Some(partition) = replicas.partitions.get_mut(&log) else { return Outcome::Overtaken };
-    if partition.leader_epoch != asked.leader_epoch || !matches!(partition.role, Role::Follower { .. }) {
+    let Some(partition) = replicas.partitions.get_mut(&log) else {
+        return Outcome::Overtaken;
+    };
+    if partition.leader_epoch != asked.leader_epoch
+        || !matches!(partition.role, Role::Follower { .. })
+    {
         return Outcome::Overtaken;
     }
     let error = ErrorCode::try_from_code(data.error_code);
@@ -157,10 +181,13 @@ fn take_fetched(
         return Outcome::Overtaken;
     }
     let is_taken = |records| follower_takes(partition, records, Offset(data.high_watermark));
-    let refused =
-        replicas.storage_full && partition.gives_way() && !data.records.as_ref().is_some_and(is_taken);
+    let refused = replicas.storage_full
+        && partition.gives_way()
+        && !data.records.as_ref().is_some_and(is_taken);
     let outcome = match error {
-        Some(ErrorCode::OffsetOutOfRange) => partition.out_of_range(Offset(data.log_start_offset), turn.fx),
+        Some(ErrorCode::OffsetOutOfRange) => {
+            partition.out_of_range(Offset(data.log_start_offset), turn.fx)
+        }
         Some(ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError) if !refused => {
             partition.append_kept(turn.date());
             Outcome::Failed
@@ -170,7 +197,12 @@ fn take_fetched(
             let epoch = LeaderEpoch(data.diverging_epoch.epoch);
             partition.diverged(epoch, Offset(data.diverging_epoch.end_offset), turn.fx)
         }
-        None if refused && data.records.as_ref().is_some_and(|records| !records.is_empty()) => {
+        None if refused
+            && data
+                .records
+                .as_ref()
+                .is_some_and(|records| !records.is_empty()) =>
+        {
             let admit = |records| tail::admit(partition, records, &mut replicas.tail_bytes);
             if let Some(tail) = data.records.as_ref().and_then(admit) {
                 let outcome = partition.take_data(turn, data.with_records(Some(tail)));
@@ -215,7 +247,10 @@ fn position(partition: &Partition) -> Option<Position> {
 
 impl Partition {
     fn heard_high_watermark(&mut self, of_leader: Offset) {
-        if let Role::Follower { leader_high_watermark } = &mut self.role {
+        if let Role::Follower {
+            leader_high_watermark,
+        } = &mut self.role
+        {
             *leader_high_watermark = of_leader;
         }
     }
@@ -224,14 +259,20 @@ impl Partition {
     fn take_data(&mut self, turn: &mut Turn<'_>, data: PartitionData) -> Outcome {
         let end = self.log.log_end_offset();
         // With its records the leader has deleted their epochs, so it can't tell whether this log's last ones diverge.
-        let is_unchecked = self.high_watermark < end && self.log.latest_epoch() != Some(self.leader_epoch);
+        let is_unchecked =
+            self.high_watermark < end && self.log.latest_epoch() != Some(self.leader_epoch);
         if is_unchecked && data.log_start_offset >= end.0 {
             self.start_at(end);
         }
         if let Some(records) = data.records.filter(|records| !records.is_empty()) {
             // DeleteRecords may leave the leader's log start within a batch, which comes whole (KAFKA-6975).
-            let first = batches(&records).next().and_then(Result::ok).map(|(header, _)| header.base_offset);
-            if let Some(base) = first.filter(|base| *base < end && self.log.log_start_offset() == end) {
+            let first = batches(&records)
+                .next()
+                .and_then(Result::ok)
+                .map(|(header, _)| header.base_offset);
+            if let Some(base) =
+                first.filter(|base| *base < end && self.log.log_start_offset() == end)
+            {
                 self.start_at(base);
             }
             match self.log.append_as_follower(&records, turn.date()) {
@@ -239,7 +280,11 @@ impl Partition {
                 Ok(info) => {
                     if let Some(base) = info.rolled {
                         let (topic, partition) = (self.tp.topic.clone(), self.tp.partition);
-                        turn.fx.event(ClusterEvent::SegmentRolled { topic, partition, base });
+                        turn.fx.event(ClusterEvent::SegmentRolled {
+                            topic,
+                            partition,
+                            base,
+                        });
                     }
                 }
             }
@@ -260,9 +305,9 @@ impl Partition {
         // The high watermark of the same response takes effect only later in the turn, and the leader names each log
         // start once.
         let committed = match self.role {
-            Role::Follower { leader_high_watermark } => {
-                leader_high_watermark.min(self.log.durable_end_offset())
-            }
+            Role::Follower {
+                leader_high_watermark,
+            } => leader_high_watermark.min(self.log.durable_end_offset()),
             _ => Offset::ZERO,
         };
         let start = leader_start.min(committed.max(self.high_watermark));
@@ -276,7 +321,12 @@ impl Partition {
     ///
     /// After clean elections the truncation is never below the high watermark. An unclean election loses committed records
     /// by design: the high watermark goes back with the log, and the event says how far.
-    pub(crate) fn diverged(&mut self, epoch: LeaderEpoch, leader_end: Offset, fx: &mut Effects) -> Outcome {
+    pub(crate) fn diverged(
+        &mut self,
+        epoch: LeaderEpoch,
+        leader_end: Offset,
+        fx: &mut Effects,
+    ) -> Outcome {
         let to = match self.log.end_offset_for_epoch(epoch) {
             Some((ours, our_end)) if ours == epoch => our_end.min(leader_end),
             Some((_, our_end)) => our_end,
@@ -289,7 +339,12 @@ impl Partition {
         let to = self.log.truncate_to(to);
         self.log_cut();
         let (topic, partition) = (self.tp.topic.clone(), self.tp.partition);
-        fx.event(ClusterEvent::Truncated { topic, partition, from, to });
+        fx.event(ClusterEvent::Truncated {
+            topic,
+            partition,
+            from,
+            to,
+        });
         Outcome::Taken
     }
 
@@ -302,7 +357,12 @@ impl Partition {
         }
         self.start_at(leader_start);
         let (topic, partition) = (self.tp.topic.clone(), self.tp.partition);
-        fx.event(ClusterEvent::Truncated { topic, partition, from, to: leader_start });
+        fx.event(ClusterEvent::Truncated {
+            topic,
+            partition,
+            from,
+            to: leader_start,
+        });
         Outcome::Taken
     }
 

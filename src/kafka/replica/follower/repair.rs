@@ -71,7 +71,10 @@ enum Step {
 impl Repairs {
     /// `meta`: the storage's small values.
     pub(crate) fn new(meta: &SortedMap<String, Bytes>) -> Repairs {
-        Repairs { checks: SortedMap::new(), stored: KeptBatches::of_logs(meta) }
+        Repairs {
+            checks: SortedMap::new(),
+            stored: KeptBatches::of_logs(meta),
+        }
     }
 
     /// Begins or ends the repair of a replica whose metadata has changed.
@@ -82,7 +85,9 @@ impl Repairs {
         log: LogId,
         has_new_role: bool,
     ) {
-        let Some(partition) = replicas.partitions.get_mut(&log) else { return };
+        let Some(partition) = replicas.partitions.get_mut(&log) else {
+            return;
+        };
         if let Some(kept) = self.stored.remove(&log) {
             (partition.damage.kept, partition.damage.has_lost_end) = (kept, true);
         }
@@ -98,10 +103,19 @@ impl Repairs {
 
     /// Deletes the kept batches of a log.
     pub(crate) fn release(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId) {
-        let open =
-            replicas.partitions.get_mut(&log).map(|partition| std::mem::take(&mut partition.damage.kept));
-        if self.stored.remove(&log).or(open).is_some_and(|kept| kept.bytes() > 0) {
-            replicas.ios.submit(turn, IoFor::Repair(None), KeptBatches::default().write(log));
+        let open = replicas
+            .partitions
+            .get_mut(&log)
+            .map(|partition| std::mem::take(&mut partition.damage.kept));
+        if self
+            .stored
+            .remove(&log)
+            .or(open)
+            .is_some_and(|kept| kept.bytes() > 0)
+        {
+            replicas
+                .ios
+                .submit(turn, IoFor::Repair(None), KeptBatches::default().write(log));
         }
     }
 
@@ -109,7 +123,9 @@ impl Repairs {
     pub(crate) fn advance(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>) {
         let mut in_flight = self.in_flight();
         self.checks.retain(|log, check| {
-            let Some(partition) = replicas.partitions.get_mut(log) else { return false };
+            let Some(partition) = replicas.partitions.get_mut(log) else {
+                return false;
+            };
             match check.step {
                 Step::Due(at) if at <= turn.now && in_flight < IN_FLIGHT_MAX => {
                     in_flight += 1;
@@ -118,7 +134,11 @@ impl Repairs {
                 }
                 Step::Passed if check.kept.bytes() > 0 => {
                     (check.step, partition.damage.kept) = (Step::Storing, check.kept.clone());
-                    replicas.ios.submit(turn, IoFor::Repair(check.last_fetch), check.kept.write(*log));
+                    replicas.ios.submit(
+                        turn,
+                        IoFor::Repair(check.last_fetch),
+                        check.kept.write(*log),
+                    );
                     return true;
                 }
                 Step::Due(_) | Step::Fetching | Step::Reading | Step::Storing => return true,
@@ -144,8 +164,17 @@ impl Repairs {
             return;
         };
         check.step = Step::Due(turn.now + RETRY);
-        let Ok(Response::Fetch(response)) = result else { return };
-        let Some(data) = response.responses.iter().flat_map(|topic| &topic.partitions).next() else { return };
+        let Ok(Response::Fetch(response)) = result else {
+            return;
+        };
+        let Some(data) = response
+            .responses
+            .iter()
+            .flat_map(|topic| &topic.partitions)
+            .next()
+        else {
+            return;
+        };
         if data.error_code != ErrorCode::CorruptMessage.code() {
             check.take(partition, data, turn);
             return replicas.ios.submit_log(turn, partition);
@@ -153,7 +182,10 @@ impl Repairs {
         if check.restart_if_deleted(partition, turn.now) {
             return;
         }
-        match partition.log.read(check.at, partition.log.log_end_offset(), READ_BYTES, true) {
+        match partition
+            .log
+            .read(check.at, partition.log.log_end_offset(), READ_BYTES, true)
+        {
             ReadOutcome::Batches(batches) => check.keep(batches, turn.now),
             ReadOutcome::OutOfRange => check.step = Step::Passed,
             ReadOutcome::NeedsIo(op) => {
@@ -171,16 +203,29 @@ impl Repairs {
         id: Option<RequestId>,
         result: IoResult,
     ) {
-        let Some((check, partition)) = id.and_then(|id| self.sender_of(&mut replicas.partitions, id)) else {
+        let Some((check, partition)) =
+            id.and_then(|id| self.sender_of(&mut replicas.partitions, id))
+        else {
             return;
         };
-        check.step =
-            if matches!(result, IoResult::Done) { Step::Stored } else { Step::Due(now + STORAGE_RETRY) };
-        let IoResult::Read(chunks) = result else { return };
+        check.step = if matches!(result, IoResult::Done) {
+            Step::Stored
+        } else {
+            Step::Due(now + STORAGE_RETRY)
+        };
+        let IoResult::Read(chunks) = result else {
+            return;
+        };
         if check.restart_if_deleted(partition, now) {
             return;
         }
-        match partition.log.supply(&chunks, check.at, partition.log.log_end_offset(), READ_BYTES, true) {
+        match partition.log.supply(
+            &chunks,
+            check.at,
+            partition.log.log_end_offset(),
+            READ_BYTES,
+            true,
+        ) {
             Ok(batches) => check.keep(batches, now),
             Err(_) => check.step = Step::Failed,
         }
@@ -188,12 +233,25 @@ impl Repairs {
 
     /// When `advance` is due.
     pub(crate) fn next_deadline(&self) -> Option<Instant> {
-        let due = |check: &Check| if let Step::Due(at) = check.step { Some(at) } else { None };
-        self.checks.values().filter_map(due).min().filter(|_| self.in_flight() < IN_FLIGHT_MAX)
+        let due = |check: &Check| {
+            if let Step::Due(at) = check.step {
+                Some(at)
+            } else {
+                None
+            }
+        };
+        self.checks
+            .values()
+            .filter_map(due)
+            .min()
+            .filter(|_| self.in_flight() < IN_FLIGHT_MAX)
     }
 
     fn in_flight(&self) -> usize {
-        self.checks.values().filter(|check| check.step == Step::Fetching).count()
+        self.checks
+            .values()
+            .filter(|check| check.step == Step::Fetching)
+            .count()
     }
 
     fn sender_of<'a>(
@@ -201,16 +259,33 @@ impl Repairs {
         partitions: &'a mut Partitions,
         id: RequestId,
     ) -> Option<(&mut Check, &'a mut Partition)> {
-        let (log, check) = self.checks.iter_mut().find(|(_, check)| check.last_fetch == Some(id))?;
+        let (log, check) = self
+            .checks
+            .iter_mut()
+            .find(|(_, check)| check.last_fetch == Some(id))?;
         Some((check, partitions.get_mut(log)?))
     }
 }
 
 impl Check {
     fn new(partition: &Partition, now: Instant) -> Check {
-        let at = partition.damage.first_offset.unwrap_or_default().max(partition.log.log_start_offset());
-        let (epoch, kept) = (partition.log.epoch_at(at.plus(-1)), partition.damage.kept.clone());
-        Check { at, epoch, kept, is_unconfirmed: false, last_fetch: None, step: Step::Due(now) }
+        let at = partition
+            .damage
+            .first_offset
+            .unwrap_or_default()
+            .max(partition.log.log_start_offset());
+        let (epoch, kept) = (
+            partition.log.epoch_at(at.plus(-1)),
+            partition.damage.kept.clone(),
+        );
+        Check {
+            at,
+            epoch,
+            kept,
+            is_unconfirmed: false,
+            last_fetch: None,
+            step: Step::Due(now),
+        }
     }
 
     /// Starts again at the log's start, and returns true, if retention has deleted the follower's record at `at`.
@@ -223,23 +298,35 @@ impl Check {
     }
 
     fn fetch(&mut self, partition: &Partition, turn: &mut Turn<'_>) {
-        let Some(leader) = partition.leader else { unreachable!("only a follower awaits a repair") };
+        let Some(leader) = partition.leader else {
+            unreachable!("only a follower awaits a repair")
+        };
         let wanted = FetchPartition::default()
             .with_partition(partition.id.partition.0)
             .with_current_leader_epoch(partition.leader_epoch.0)
             .with_fetch_offset(self.at.0)
-            .with_last_fetched_epoch(self.epoch.filter(|_| self.is_unconfirmed).map_or(-1, |epoch| epoch.0))
+            .with_last_fetched_epoch(
+                self.epoch
+                    .filter(|_| self.is_unconfirmed)
+                    .map_or(-1, |epoch| epoch.0),
+            )
             .with_partition_max_bytes(FETCH_BYTES);
-        let topic =
-            FetchTopic::default().with_topic_id(partition.id.topic_id.0).with_partitions(vec![wanted]);
+        let topic = FetchTopic::default()
+            .with_topic_id(partition.id.topic_id.0)
+            .with_partitions(vec![wanted]);
         let body = FetchRequest::default()
             .with_replica_state(
                 ReplicaState::default().with_replica_id(messages::BrokerId(DEBUGGING_REPLICA)),
             )
             .with_topics(vec![topic]);
         // This lane is mostly idle. On that of the followers, each fetch would wait for a long poll.
-        self.last_fetch =
-            Some(turn.fx.request(Asker::Followers, leader, Lane::DeadLetters, body.into(), TIMEOUT));
+        self.last_fetch = Some(turn.fx.request(
+            Asker::Followers,
+            leader,
+            Lane::DeadLetters,
+            body.into(),
+            TIMEOUT,
+        ));
         self.step = Step::Fetching;
     }
 
@@ -257,8 +344,11 @@ impl Check {
             Some(_) => return,
         };
         self.step = Step::Passed;
-        if let Some(next) = next.filter(|(at, _)| *at > self.at && *at < partition.log.log_end_offset()) {
-            ((self.at, self.epoch), self.is_unconfirmed, self.step) = (next, false, Step::Due(turn.now));
+        if let Some(next) =
+            next.filter(|(at, _)| *at > self.at && *at < partition.log.log_end_offset())
+        {
+            ((self.at, self.epoch), self.is_unconfirmed, self.step) =
+                (next, false, Step::Due(turn.now));
         }
     }
 
@@ -268,7 +358,11 @@ impl Check {
         let Some(next) = end_of(&batches) else { return };
         self.kept.insert(self.at, self.epoch, batches);
         ((self.at, self.epoch), self.is_unconfirmed) = (next, true);
-        self.step = if self.kept.bytes() > KEPT_BYTES_MAX { Step::Failed } else { Step::Due(now) };
+        self.step = if self.kept.bytes() > KEPT_BYTES_MAX {
+            Step::Failed
+        } else {
+            Step::Due(now)
+        };
     }
 }
 
@@ -279,12 +373,21 @@ fn end_of(records: &Bytes) -> Option<(Offset, Option<LeaderEpoch>)> {
 }
 
 fn truncate(partition: &mut Partition, turn: &mut Turn<'_>) {
-    let Some(at) = partition.damage.first_offset.take() else { return };
+    let Some(at) = partition.damage.first_offset.take() else {
+        return;
+    };
     partition.damage.has_lost_end = true;
     partition.damage.reported.clear();
     let from = partition.log.log_end_offset();
-    let to = partition.log.truncate_to(at.max(partition.log.log_start_offset()));
+    let to = partition
+        .log
+        .truncate_to(at.max(partition.log.log_start_offset()));
     partition.log_cut();
     let (topic, partition) = (partition.tp.topic.clone(), partition.tp.partition);
-    turn.fx.event(ClusterEvent::Truncated { topic, partition, from, to });
+    turn.fx.event(ClusterEvent::Truncated {
+        topic,
+        partition,
+        from,
+        to,
+    });
 }

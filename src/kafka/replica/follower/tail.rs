@@ -13,7 +13,11 @@ use crate::state::partition::Partition;
 const TAIL_BYTES_MAX: usize = 512 << 10;
 
 /// The tail among fetched records, if the partition needs it and it fits. Adds its size to `taken_bytes`.
-pub(super) fn admit(partition: &Partition, records: &Bytes, taken_bytes: &mut usize) -> Option<Bytes> {
+pub(super) fn admit(
+    partition: &Partition,
+    records: &Bytes,
+    taken_bytes: &mut usize,
+) -> Option<Bytes> {
     let (_, last) = batches(records)
         .map_while(Result::ok)
         .take_while(|(header, _)| header.partition_leader_epoch < partition.leader_epoch)

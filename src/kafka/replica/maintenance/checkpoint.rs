@@ -82,7 +82,9 @@ impl Checkpoint {
     pub(crate) fn plan(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>) {
         if std::mem::take(&mut self.is_urgent) {
             self.write(replicas, turn);
-        } else if std::mem::take(&mut self.is_old) && replicas.chores.deadline(&Chore::Checkpoint).is_none() {
+        } else if std::mem::take(&mut self.is_old)
+            && replicas.chores.deadline(&Chore::Checkpoint).is_none()
+        {
             replicas.chores.set(Chore::Checkpoint, turn.now + INTERVAL);
         }
     }
@@ -93,11 +95,26 @@ impl Checkpoint {
         self.is_old = false;
         for partition in replicas.partitions.values() {
             // A restarted broker takes a log that ends below this offset for damaged.
-            self.written
-                .insert(partition.id, partition.high_watermark.min(partition.log.durable_end_offset()));
+            self.written.insert(
+                partition.id,
+                partition
+                    .high_watermark
+                    .min(partition.log.durable_end_offset()),
+            );
         }
-        let (key, value) = (HIGH_WATERMARK_CHECKPOINT_KEY.to_owned(), encode(&self.written));
-        replicas.ios.submit(turn, IoFor::Checkpoint, IoOp::WriteMeta { key, value, flush: false });
+        let (key, value) = (
+            HIGH_WATERMARK_CHECKPOINT_KEY.to_owned(),
+            encode(&self.written),
+        );
+        replicas.ios.submit(
+            turn,
+            IoFor::Checkpoint,
+            IoOp::WriteMeta {
+                key,
+                value,
+                flush: false,
+            },
+        );
     }
 }
 
@@ -105,14 +122,27 @@ impl Checkpoint {
 /// would pass for a torn write, and the producer's next commit would apply to the aborted records. A new epoch reveals the
 /// loss by itself: see `StaleTransactions`.
 fn has_abort_within_epoch(log: &PartitionLog, offsets: Range<Offset>) -> bool {
-    let first = log.segments().partition_point(|segment| segment.base <= offsets.start).saturating_sub(1);
-    let aborted = log.segments()[first..].iter().flat_map(|segment| &segment.aborted).rev();
-    aborted.take_while(|txn| txn.marker >= offsets.start).filter(|txn| txn.marker < offsets.end).any(|txn| {
-        // A new epoch has no batch before the marker, and begins at sequence 0.
-        let oldest = log.producers().producer(txn.producer_id).and_then(|producer| producer.batches().next());
-        oldest
-            .is_some_and(|batch| batch.last_offset < txn.marker || batch.last_sequence != batch.offset_delta)
-    })
+    let first = log
+        .segments()
+        .partition_point(|segment| segment.base <= offsets.start)
+        .saturating_sub(1);
+    let aborted = log.segments()[first..]
+        .iter()
+        .flat_map(|segment| &segment.aborted)
+        .rev();
+    aborted
+        .take_while(|txn| txn.marker >= offsets.start)
+        .filter(|txn| txn.marker < offsets.end)
+        .any(|txn| {
+            // A new epoch has no batch before the marker, and begins at sequence 0.
+            let oldest = log
+                .producers()
+                .producer(txn.producer_id)
+                .and_then(|producer| producer.batches().next());
+            oldest.is_some_and(|batch| {
+                batch.last_offset < txn.marker || batch.last_sequence != batch.offset_delta
+            })
+        })
 }
 
 fn encode(high_watermarks: &SortedMap<LogId, Offset>) -> Bytes {
@@ -128,7 +158,9 @@ fn encode(high_watermarks: &SortedMap<LogId, Offset>) -> Bytes {
 /// Skips lines that can't be read: a high watermark that is unknown starts at the log start offset and rises again as
 /// replicas fetch.
 fn decode(bytes: &[u8]) -> SortedMap<LogId, Offset> {
-    let Ok(text) = std::str::from_utf8(bytes) else { return SortedMap::new() };
+    let Ok(text) = std::str::from_utf8(bytes) else {
+        return SortedMap::new();
+    };
     let mut lines = text.lines();
     let is_damaged = text
         .rsplit_once("crc ")
@@ -151,7 +183,10 @@ mod tests {
 
     #[test]
     fn a_checkpoint_reads_back_as_written() {
-        let log = LogId { topic_id: TopicId::METADATA, partition: PartitionIndex(3) };
+        let log = LogId {
+            topic_id: TopicId::METADATA,
+            partition: PartitionIndex(3),
+        };
         let all = SortedMap::from([(LogId::METADATA, Offset(7)), (log, Offset(0))]);
         assert_eq!(decode(&encode(&all)), all);
     }

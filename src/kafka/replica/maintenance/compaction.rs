@@ -11,8 +11,14 @@ use crate::state::replicas::{Chore, Replicas};
 
 /// Begins the most urgent cleaning, unless one is under way.
 pub(crate) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
-    replicas.chores.set(Chore::Clean, turn.now + replicas.config.log_cleaner_backoff());
-    let busy = replicas.partitions.values().any(|partition| partition.log.is_cleaning());
+    replicas.chores.set(
+        Chore::Clean,
+        turn.now + replicas.config.log_cleaner_backoff(),
+    );
+    let busy = replicas
+        .partitions
+        .values()
+        .any(|partition| partition.log.is_cleaning());
     if busy || !replicas.config.log_cleaner_enable() {
         return;
     }
@@ -25,20 +31,37 @@ pub(crate) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
             is_worth(dirt, &partition.config).then_some((dirt.permille, partition.id, dirt))
         })
         .max_by_key(|(permille, id, _)| (*permille, *id));
-    let Some((_, log, dirt)) = dirtiest else { return };
+    let Some((_, log, dirt)) = dirtiest else {
+        return;
+    };
     let budget = keys_budget(&replicas.config);
-    let Some(partition) = replicas.partitions.get_mut(&log) else { return };
-    partition.cleaning.begin(turn.date(), &mut partition.log, partition.high_watermark, budget, dirt);
+    let Some(partition) = replicas.partitions.get_mut(&log) else {
+        return;
+    };
+    partition.cleaning.begin(
+        turn.date(),
+        &mut partition.log,
+        partition.high_watermark,
+        budget,
+        dirt,
+    );
     partition.keep_tombstones_for_absent_replicas();
-    partition.cleaning.tell(&partition.tp, &mut partition.log, turn.fx);
+    partition
+        .cleaning
+        .tell(&partition.tp, &mut partition.log, turn.fx);
     replicas.ios.submit_log(turn, partition);
 }
 
 /// Called when storage has completed an operation of this log: reports the progress of its cleaning, and begins the next
 /// cleaning if this one has ended.
 pub(crate) fn progressed(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId) {
-    let Some(partition) = replicas.partitions.get_mut(&log) else { return };
-    if partition.cleaning.tell(&partition.tp, &mut partition.log, turn.fx) {
+    let Some(partition) = replicas.partitions.get_mut(&log) else {
+        return;
+    };
+    if partition
+        .cleaning
+        .tell(&partition.tp, &mut partition.log, turn.fx)
+    {
         replicas.reclaim.cleaned(log);
         clean_dirtiest(replicas, turn);
     }

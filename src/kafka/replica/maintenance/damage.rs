@@ -24,27 +24,44 @@ use crate::state::spec::PartitionSpec;
 pub(crate) fn storage_was_lost(spec: &PartitionSpec, turn: &mut Turn<'_>) {
     if spec.replicas.len() == 1 {
         let (TopicPartition { topic, partition }, end) = (spec.tp.clone(), Offset::ZERO);
-        let why =
-            coded!("onlyReplicaLost", "its lost storage had the only replica, so the partition starts empty");
-        turn.fx.event_because(why, |reason| ClusterEvent::LogRecovered {
-            topic,
-            partition,
-            end,
-            bytes_cut: 0,
-            reason,
-        });
+        let why = coded!(
+            "onlyReplicaLost",
+            "its lost storage had the only replica, so the partition starts empty"
+        );
+        turn.fx
+            .event_because(why, |reason| ClusterEvent::LogRecovered {
+                topic,
+                partition,
+                end,
+                bytes_cut: 0,
+                reason,
+            });
     }
 }
 
 /// Reacts to a read that found damage. Returns the error code for the reader.
-pub(crate) fn found(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId, damaged: Damaged) -> ErrorCode {
-    let Some(partition) = replicas.partitions.get_mut(&log) else { return ErrorCode::NotLeaderOrFollower };
+pub(crate) fn found(
+    replicas: &mut Replicas,
+    turn: &mut Turn<'_>,
+    log: LogId,
+    damaged: Damaged,
+) -> ErrorCode {
+    let Some(partition) = replicas.partitions.get_mut(&log) else {
+        return ErrorCode::NotLeaderOrFollower;
+    };
     let Damaged { at, next } = damaged;
     if partition.damage.reported.insert(at) {
         let TopicPartition { topic, partition } = partition.tp.clone();
-        turn.fx.event(ClusterEvent::LogDamaged { topic, partition, from: at, to: next });
+        turn.fx.event(ClusterEvent::LogDamaged {
+            topic,
+            partition,
+            from: at,
+            to: next,
+        });
     }
-    let Some(leader) = partition.leading() else { return ErrorCode::NotLeaderOrFollower };
+    let Some(leader) = partition.leading() else {
+        return ErrorCode::NotLeaderOrFollower;
+    };
     if partition.damage.is_shared {
         return ErrorCode::CorruptMessage;
     }
@@ -56,9 +73,18 @@ pub(crate) fn found(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId, da
             // Below `min.insync.replicas` the partition waits for brokers that are down in any case.
             (is_alive || partition.is_under_min_isr()) && follower.log_end.is_none_or(may_pass)
         });
-        return if has_copy { ErrorCode::KafkaStorageError } else { ErrorCode::CorruptMessage };
+        return if has_copy {
+            ErrorCode::KafkaStorageError
+        } else {
+            ErrorCode::CorruptMessage
+        };
     }
-    partition.damage.first_offset = Some(partition.damage.first_offset.map_or(at, |known| known.min(at)));
+    partition.damage.first_offset = Some(
+        partition
+            .damage
+            .first_offset
+            .map_or(at, |known| known.min(at)),
+    );
     partition.role = Role::Offline;
     turn.fx.event(partition.role_event());
     replicas.role_changes.extend(partition.resignation());

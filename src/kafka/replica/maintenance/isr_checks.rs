@@ -9,9 +9,15 @@ use crate::state::replicas::{Chore, Replicas};
 
 /// Proposes that a follower joins the ISR, if it has caught up and is eligible.
 pub(crate) fn maybe_expand(replicas: &mut Replicas, log: LogId, follower: BrokerId) {
-    let Some(partition) = replicas.partitions.get(&log) else { return };
-    let Some(isr) = partition.expanded_isr(follower) else { return };
-    let epoch = partition.leading().and_then(|leader| leader.follower(follower)?.broker_epoch);
+    let Some(partition) = replicas.partitions.get(&log) else {
+        return;
+    };
+    let Some(isr) = partition.expanded_isr(follower) else {
+        return;
+    };
+    let epoch = partition
+        .leading()
+        .and_then(|leader| leader.follower(follower)?.broker_epoch);
     if replicas.directory.is_eligible(follower, epoch) {
         propose(replicas, log, isr);
     }
@@ -19,12 +25,21 @@ pub(crate) fn maybe_expand(replicas: &mut Replicas, log: LogId, follower: Broker
 
 /// Does the same for every follower that keeps up, without waiting for its next fetch.
 pub(crate) fn maybe_expand_by_any(replicas: &mut Replicas, now: Instant, log: LogId) {
-    let Some(partition) = replicas.partitions.get(&log) else { return };
-    let Some(leader) = partition.leading() else { return };
-    let (end, lag_max) = (partition.log.log_end_offset(), replicas.config.replica_lag_time_max());
+    let Some(partition) = replicas.partitions.get(&log) else {
+        return;
+    };
+    let Some(leader) = partition.leading() else {
+        return;
+    };
+    let (end, lag_max) = (
+        partition.log.log_end_offset(),
+        replicas.config.replica_lag_time_max(),
+    );
     let ready: Vec<BrokerId> = leader
         .followers()
-        .filter(|(_, follower)| follower.is_caught_up(now, end, lag_max) && !follower.is_silent(now, lag_max))
+        .filter(|(_, follower)| {
+            follower.is_caught_up(now, end, lag_max) && !follower.is_silent(now, lag_max)
+        })
         .map(|(id, _)| id)
         .collect();
     for follower in ready {
@@ -44,10 +59,16 @@ pub(crate) fn check(replicas: &mut Replicas, now: Instant, due: Instant) {
     let lag_max = replicas.config.replica_lag_time_max();
     let mut stuck = false;
     for log in std::mem::take(&mut replicas.to_check) {
-        let Some(partition) = replicas.partitions.get(&log).filter(|it| it.waits_for_followers()) else {
+        let Some(partition) = replicas
+            .partitions
+            .get(&log)
+            .filter(|it| it.waits_for_followers())
+        else {
             continue;
         };
-        stuck |= partition.leading().is_some_and(|leader| leader.is_stuck(now, &partition.isr, lag_max));
+        stuck |= partition
+            .leading()
+            .is_some_and(|leader| leader.is_stuck(now, &partition.isr, lag_max));
         if let Some(isr) = partition.shrunk_isr(now, lag_max) {
             propose(replicas, log, isr);
         }
@@ -60,15 +81,30 @@ pub(crate) fn check(replicas: &mut Replicas, now: Instant, due: Instant) {
 
 fn propose(replicas: &mut Replicas, log: LogId, isr: Vec<BrokerId>) {
     let (node_id, own_epoch) = (replicas.node_id, replicas.broker_epoch);
-    let Some(partition) = replicas.partitions.get_mut(&log) else { return };
+    let Some(partition) = replicas.partitions.get_mut(&log) else {
+        return;
+    };
     let (leader_epoch, partition_epoch) = (partition.leader_epoch, partition.partition_epoch);
-    let Some(leader) = partition.leading_mut() else { return };
+    let Some(leader) = partition.leading_mut() else {
+        return;
+    };
     let epoch_of = |id: BrokerId| {
-        if id == node_id { own_epoch } else { leader.follower(id).and_then(|f| f.broker_epoch) }
+        if id == node_id {
+            own_epoch
+        } else {
+            leader.follower(id).and_then(|f| f.broker_epoch)
+        }
     };
     let members = isr.iter().map(|id| (*id, epoch_of(*id))).collect();
     leader.pending_isr = Some(isr);
-    replicas.isr_changes.propose(log, IsrProposal { leader_epoch, partition_epoch, isr: members });
+    replicas.isr_changes.propose(
+        log,
+        IsrProposal {
+            leader_epoch,
+            partition_epoch,
+            isr: members,
+        },
+    );
     replicas.touched.insert(log);
 }
 
@@ -80,7 +116,12 @@ pub(crate) fn send(replicas: &mut Replicas, turn: &mut Turn<'_>) {
 }
 
 /// Takes the controller's answer to proposals.
-pub(crate) fn answered(replicas: &mut Replicas, turn: &mut Turn<'_>, id: RequestId, result: &PeerResult) {
+pub(crate) fn answered(
+    replicas: &mut Replicas,
+    turn: &mut Turn<'_>,
+    id: RequestId,
+    result: &PeerResult,
+) {
     for (log, proposal, decision) in replicas.isr_changes.on_response(turn.now, id, result) {
         decided(replicas, turn, log, &proposal, decision);
     }
@@ -93,14 +134,24 @@ fn decided(
     proposal: &IsrProposal,
     decision: IsrDecision,
 ) {
-    let Some(partition) = replicas.partitions.get_mut(&log) else { return };
-    let (own_leader_epoch, own_partition_epoch) = (partition.leader_epoch, partition.partition_epoch);
-    if (own_leader_epoch, own_partition_epoch) != (proposal.leader_epoch, proposal.partition_epoch) {
+    let Some(partition) = replicas.partitions.get_mut(&log) else {
+        return;
+    };
+    let (own_leader_epoch, own_partition_epoch) =
+        (partition.leader_epoch, partition.partition_epoch);
+    if (own_leader_epoch, own_partition_epoch) != (proposal.leader_epoch, proposal.partition_epoch)
+    {
         return;
     }
-    let Some(leader) = partition.leading_mut() else { return };
+    let Some(leader) = partition.leading_mut() else {
+        return;
+    };
     match decision {
-        IsrDecision::Committed { leader_epoch, partition_epoch, isr } => {
+        IsrDecision::Committed {
+            leader_epoch,
+            partition_epoch,
+            isr,
+        } => {
             if leader_epoch != own_leader_epoch || partition_epoch < own_partition_epoch {
                 return;
             }

@@ -30,7 +30,13 @@ pub(crate) enum Missing {
 }
 
 impl Missing {
-    pub(crate) fn report(self, turn: &mut Turn<'_>, log: LogId, tp: &TopicPartition, copies: usize) {
+    pub(crate) fn report(
+        self,
+        turn: &mut Turn<'_>,
+        log: LogId,
+        tp: &TopicPartition,
+        copies: usize,
+    ) {
         let stays = matches!(self, Missing::Hole(_));
         let (from, to) = match self {
             Missing::Hole(offsets) | Missing::End(offsets) if offsets.is_empty() => return,
@@ -48,20 +54,28 @@ impl Missing {
             stays
         );
         let TopicPartition { topic, partition } = tp.clone();
-        turn.fx.event_because(why, |reason| ClusterEvent::LogRecovered {
-            topic,
-            partition,
-            end: from,
-            bytes_cut: 0,
-            reason,
-        });
+        turn.fx
+            .event_because(why, |reason| ClusterEvent::LogRecovered {
+                topic,
+                partition,
+                end: from,
+                bytes_cut: 0,
+                reason,
+            });
     }
 }
 
 /// The offsets that a read has shown to be unreadable. The damage may go on after them.
-pub(crate) fn hole(Damaged { at, next }: Damaged, chunks: &[Chunk], up_to: Offset) -> Range<Offset> {
+pub(crate) fn hole(
+    Damaged { at, next }: Damaged,
+    chunks: &[Chunk],
+    up_to: Offset,
+) -> Range<Offset> {
     // A read brings a second chunk if there is one.
-    let last = chunks.last().map(|chunk| chunk.base).filter(|base| *base > at);
+    let last = chunks
+        .last()
+        .map(|chunk| chunk.base)
+        .filter(|base| *base > at);
     at..next.or(last).unwrap_or(at.plus(1)).min(up_to)
 }
 
@@ -75,23 +89,49 @@ pub(crate) fn served(
     read: Result<Bytes, Range<Offset>>,
     waits: bool,
 ) -> Result<Bytes, ErrorCode> {
-    let partition = replicas.partitions.get(&log).ok_or(ErrorCode::NotLeaderOrFollower)?;
+    let partition = replicas
+        .partitions
+        .get(&log)
+        .ok_or(ErrorCode::NotLeaderOrFollower)?;
     let (records, lost, damaged) = match read {
-        Err(hole) => {
-            (partition.log.fill(hole.clone()), hole.clone(), Damaged { at: hole.start, next: Some(hole.end) })
-        }
+        Err(hole) => (
+            partition.log.fill(hole.clone()),
+            hole.clone(),
+            Damaged {
+                at: hole.start,
+                next: Some(hole.end),
+            },
+        ),
         Ok(records) => {
             let mut records = partition.log.with_abort_markers(from, records);
-            let Some(txn) = partition.log.withhold(&mut records) else { return Ok(records) };
-            let hole = partition.log.holes().iter().find(|hole| hole.contains(&txn.marker));
-            (records, txn.first..txn.marker, Damaged { at: txn.marker, next: hole.map(|hole| hole.end) })
+            let Some(txn) = partition.log.withhold(&mut records) else {
+                return Ok(records);
+            };
+            let hole = partition
+                .log
+                .holes()
+                .iter()
+                .find(|hole| hole.contains(&txn.marker));
+            (
+                records,
+                txn.first..txn.marker,
+                Damaged {
+                    at: txn.marker,
+                    next: hole.map(|hole| hole.end),
+                },
+            )
         }
     };
     let is_down = |id| id != replicas.node_id && !replicas.directory.is_alive(id);
-    let waits = waits && !partition.damage.is_shared && partition.replicas.iter().copied().any(is_down);
+    let waits =
+        waits && !partition.damage.is_shared && partition.replicas.iter().copied().any(is_down);
     let error = damage::found(replicas, turn, log, damaged);
     let is_lost = error == ErrorCode::CorruptMessage && !waits;
-    let partition = replicas.partitions.get_mut(&log).filter(|_| is_lost).ok_or(error)?;
+    let partition = replicas
+        .partitions
+        .get_mut(&log)
+        .filter(|_| is_lost)
+        .ok_or(error)?;
     if partition.damage.lost.insert((lost.start, lost.end)) {
         Missing::Hole(lost).report(turn, log, &partition.tp, 1);
     }
@@ -101,7 +141,11 @@ pub(crate) fn served(
 /// Reports the transactions of `markers::abort_stale` whose markers are committed. Until then, this broker may only be a
 /// former leader that has missed the real marker.
 pub(crate) fn report_stale(partition: &mut Partition, turn: &mut Turn<'_>) {
-    for (epoch, txn) in partition.damage.stale.extract_if(.., |(_, txn)| txn.end < partition.high_watermark) {
+    for (epoch, txn) in partition
+        .damage
+        .stale
+        .extract_if(.., |(_, txn)| txn.end < partition.high_watermark)
+    {
         if partition.log.epoch_at(txn.end) == Some(epoch) {
             Missing::End(txn).report(turn, partition.id, &partition.tp, 1);
         }
@@ -111,25 +155,40 @@ pub(crate) fn report_stale(partition: &mut Partition, turn: &mut Turn<'_>) {
 /// If a replica leads although it has lost its end, no other has that end. It may have had the markers of the open
 /// transactions, so the leader aborts them. Otherwise their producers' next commits would apply to them.
 pub(crate) fn settle_lost_end(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId) {
-    let Some(partition) = replicas.partitions.get_mut(&log) else { return };
+    let Some(partition) = replicas.partitions.get_mut(&log) else {
+        return;
+    };
     if partition.damage.lost_end.is_none() || partition.leading().is_none() {
         return;
     }
     let end = partition.log.log_end_offset();
-    let Some(lost) = partition.damage.lost_end.take_if(|_| !partition.log.is_truncating()) else { return };
+    let Some(lost) = partition
+        .damage
+        .lost_end
+        .take_if(|_| !partition.log.is_truncating())
+    else {
+        return;
+    };
     if end >= lost.stored {
         return;
     }
     Missing::End(end..lost.committed).report(turn, log, &partition.tp, 1);
     for (id, producer) in partition.log.producers().clone().iter() {
-        let Some(first) = producer.txn_start else { continue };
-        let coordinator_epoch = producer.last_marker.map_or(0, |marker| marker.coordinator_epoch);
-        let abort = TxnMarker { commit: false, coordinator_epoch }.batch(
-            turn.date().as_timestamp(),
-            id,
-            producer.epoch,
-        );
-        match partition.log.append_as_leader(&abort, partition.leader_epoch, turn.date()) {
+        let Some(first) = producer.txn_start else {
+            continue;
+        };
+        let coordinator_epoch = producer
+            .last_marker
+            .map_or(0, |marker| marker.coordinator_epoch);
+        let abort = TxnMarker {
+            commit: false,
+            coordinator_epoch,
+        }
+        .batch(turn.date().as_timestamp(), id, producer.epoch);
+        match partition
+            .log
+            .append_as_leader(&abort, partition.leader_epoch, turn.date())
+        {
             Ok(_) => Missing::End(first..end).report(turn, log, &partition.tp, 1),
             Err(_) => partition.damage.lost_end = Some(lost),
         }

@@ -24,8 +24,13 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 /// True for the journal while this broker's storage is full, or that of a follower that it must wait for.
 pub(crate) fn lacks_space(replicas: &Replicas, partition: &Partition) -> bool {
-    let has_full_follower = replicas.reclaim.full_followers.iter().any(|id| partition.isr.contains(id));
-    (replicas.storage_full || has_full_follower && partition.leading().is_some()) && is_journal(partition)
+    let has_full_follower = replicas
+        .reclaim
+        .full_followers
+        .iter()
+        .any(|id| partition.isr.contains(id));
+    (replicas.storage_full || has_full_follower && partition.leading().is_some())
+        && is_journal(partition)
 }
 
 /// True if a leader refuses these records for lack of space.
@@ -33,14 +38,21 @@ pub(crate) fn leader_refuses(replicas: &Replicas, partition: &Partition, records
     if !lacks_space(replicas, partition) {
         return replicas.storage_full && partition.gives_way();
     }
-    let has_room =
-        replicas.reclaim.shortage.as_ref().is_some_and(|it| partition.log.size_bytes() < it.bytes_max);
+    let has_room = replicas
+        .reclaim
+        .shortage
+        .as_ref()
+        .is_some_and(|it| partition.log.size_bytes() < it.bytes_max);
     !(has_room && are_tombstones(records))
 }
 
 /// True if a follower takes these records although its storage is full. Besides tombstones, these are the few batches that the
 /// leader took before it knew: no tombstone can be committed before them.
-pub(crate) fn follower_takes(partition: &Partition, records: &Bytes, leader_high_watermark: Offset) -> bool {
+pub(crate) fn follower_takes(
+    partition: &Partition,
+    records: &Bytes,
+    leader_high_watermark: Offset,
+) -> bool {
     is_journal(partition)
         && (partition.log.log_end_offset() >= leader_high_watermark || are_tombstones(records))
 }
@@ -61,21 +73,34 @@ pub(crate) fn watch(replicas: &mut Replicas, now: Instant) {
         && lacks_space(replicas, partition)
     {
         let (log, bytes_max) = (partition.id, partition.log.size_bytes() + GROWTH_BYTES);
-        replicas.reclaim.shortage =
-            Some(Shortage { log, bytes_max, round: None, last: None, next_at: now + PAUSE, seen_at: now });
+        replicas.reclaim.shortage = Some(Shortage {
+            log,
+            bytes_max,
+            round: None,
+            last: None,
+            next_at: now + PAUSE,
+            seen_at: now,
+        });
         replicas.chores.set(Chore::Reclaim, now + CHECK_INTERVAL);
     }
 }
 
 /// Begins the next cleaning if one is due.
 pub(crate) fn check(replicas: &mut Replicas, turn: &mut Turn<'_>) {
-    let Some(mut shortage) = replicas.reclaim.shortage.take() else { return };
-    let lacks = replicas.partitions.get(&shortage.log).is_some_and(|it| lacks_space(replicas, it));
+    let Some(mut shortage) = replicas.reclaim.shortage.take() else {
+        return;
+    };
+    let lacks = replicas
+        .partitions
+        .get(&shortage.log)
+        .is_some_and(|it| lacks_space(replicas, it));
     if lacks {
         shortage.seen_at = turn.now;
     }
     let lasts = turn.now.since(shortage.seen_at) < PAUSE;
-    let Some(partition) = replicas.partitions.get_mut(&shortage.log).filter(|_| lasts) else { return };
+    let Some(partition) = replicas.partitions.get_mut(&shortage.log).filter(|_| lasts) else {
+        return;
+    };
     if lacks {
         partition.log.roll_above(turn.date(), ACTIVE_BYTES_MAX);
     } else {
@@ -83,18 +108,33 @@ pub(crate) fn check(replicas: &mut Replicas, turn: &mut Turn<'_>) {
     }
     if lacks
         && !partition.log.is_cleaning()
-        && let Some(how) = shortage.next(turn.now, partition).filter(|_| replicas.config.log_cleaner_enable())
+        && let Some(how) = shortage
+            .next(turn.now, partition)
+            .filter(|_| replicas.config.log_cleaner_enable())
     {
         let (high_watermark, log) = (partition.high_watermark, &mut partition.log);
         let (first_dirty, bytes) = (log.first_dirty(), log.size_bytes());
-        log.begin_reclaiming(turn.date(), high_watermark, keys_budget(&replicas.config), how);
+        log.begin_reclaiming(
+            turn.date(),
+            high_watermark,
+            keys_budget(&replicas.config),
+            how,
+        );
         let has_finished = !log.is_cleaning() && log.io_idle() && !log.storage_failed();
-        shortage.round =
-            Some(Round { how, began_at: turn.now, high_watermark, first_dirty, bytes, has_finished });
+        shortage.round = Some(Round {
+            how,
+            began_at: turn.now,
+            high_watermark,
+            first_dirty,
+            bytes,
+            has_finished,
+        });
         partition.cleaning.follow(log);
         partition.keep_tombstones_for_absent_replicas();
     }
     replicas.ios.submit_log(turn, partition);
     replicas.reclaim.shortage = Some(shortage);
-    replicas.chores.set(Chore::Reclaim, turn.now + CHECK_INTERVAL);
+    replicas
+        .chores
+        .set(Chore::Reclaim, turn.now + CHECK_INTERVAL);
 }

@@ -44,10 +44,15 @@ struct PendingDeletion {
 
 /// In all logs: deletes the segments that retention no longer keeps, and the state of producers that have expired.
 pub(crate) fn retain(replicas: &mut Replicas, turn: &mut Turn<'_>) {
-    replicas.chores.set(Chore::Retention, turn.now + replicas.config.log_retention_check_interval());
+    replicas.chores.set(
+        Chore::Retention,
+        turn.now + replicas.config.log_retention_check_interval(),
+    );
     for partition in replicas.partitions.values_mut() {
         partition.log.expire_producers(turn.date());
-        let Some(expired) = partition.log.retain(turn.date(), partition.high_watermark) else { continue };
+        let Some(expired) = partition.log.retain(turn.date(), partition.high_watermark) else {
+            continue;
+        };
         turn.fx.event(ClusterEvent::SegmentsDeleted {
             topic: partition.tp.topic.clone(),
             partition: partition.tp.partition,
@@ -84,7 +89,9 @@ impl Deletions {
         for topic in request.topics {
             let mut answer = DeleteRecordsTopicResult::default().with_name(topic.name.clone());
             for wanted in topic.partitions {
-                let log = replicas.directory.named(&topic.name, wanted.partition_index);
+                let log = replicas
+                    .directory
+                    .named(&topic.name, wanted.partition_index);
                 let deleted = log.and_then(|log| delete_front(replicas, turn, log, wanted.offset));
                 let result = DeleteRecordsPartitionResult::default()
                     .with_partition_index(wanted.partition_index)
@@ -92,7 +99,12 @@ impl Deletions {
                 answer.partitions.push(match deleted {
                     Ok((log, start)) => {
                         let (topic, partition) = (response.topics.len(), answer.partitions.len());
-                        pending.push(PendingDeletion { topic, partition, log, start });
+                        pending.push(PendingDeletion {
+                            topic,
+                            partition,
+                            log,
+                            start,
+                        });
                         result.with_low_watermark(start.0)
                     }
                     Err(error) => result.with_error_code(error.code()),
@@ -100,7 +112,11 @@ impl Deletions {
             }
             response.topics.push(answer);
         }
-        let mut deletion = DelayedDeletion { token: call.token, response, pending };
+        let mut deletion = DelayedDeletion {
+            token: call.token,
+            response,
+            pending,
+        };
         deletion.decide(replicas);
         if deletion.pending.is_empty() {
             turn.fx.reply(deletion.token, deletion.response);
@@ -114,7 +130,9 @@ impl Deletions {
     /// Looks again at the deletions that watch this log.
     pub(crate) fn wake(&mut self, replicas: &Replicas, turn: &mut Turn<'_>, log: LogId) {
         for id in self.parked.watchers(log) {
-            let Some(deletion) = self.parked.operation_mut(id) else { continue };
+            let Some(deletion) = self.parked.operation_mut(id) else {
+                continue;
+            };
             deletion.decide(replicas);
             if deletion.pending.is_empty()
                 && let Some(deletion) = self.parked.remove(id)
@@ -147,7 +165,10 @@ fn delete_front(
     log: LogId,
     offset: i64,
 ) -> Result<(LogId, Offset), ErrorCode> {
-    let partition = replicas.partitions.get_mut(&log).ok_or(ErrorCode::NotLeaderOrFollower)?;
+    let partition = replicas
+        .partitions
+        .get_mut(&log)
+        .ok_or(ErrorCode::NotLeaderOrFollower)?;
     partition.leading_in(None)?;
     if is_internal(&partition.tp.topic) {
         return Err(ErrorCode::InvalidTopicException);
@@ -175,7 +196,10 @@ impl DelayedDeletion {
     /// Fills in the results of the partitions that are decided.
     fn decide(&mut self, replicas: &Replicas) {
         for pending in std::mem::take(&mut self.pending) {
-            let leader = replicas.partitions.get(&pending.log).and_then(Partition::leading);
+            let leader = replicas
+                .partitions
+                .get(&pending.log)
+                .and_then(Partition::leading);
             let Some(leader) = leader else {
                 self.fail(pending, ErrorCode::NotLeaderOrFollower);
                 continue;

@@ -51,17 +51,42 @@ impl StoredLogs {
         self.incarnations += 1;
         let incarnation = self.incarnations;
         let knows_start = found.has_rows();
-        let (log, ops, reports) = PartitionLog::recover(id, LogConfig::default(), found, turn.date());
+        let (log, ops, reports) =
+            PartitionLog::recover(id, LogConfig::default(), found, turn.date());
         for op in ops {
-            replicas.ios.submit(turn, IoFor::Log { log: id, incarnation }, op);
+            replicas.ios.submit(
+                turn,
+                IoFor::Log {
+                    log: id,
+                    incarnation,
+                },
+                op,
+            );
         }
-        self.strays.insert(id, Stray { log, incarnation, reports, knows_start });
+        self.strays.insert(
+            id,
+            Stray {
+                log,
+                incarnation,
+                reports,
+                knows_start,
+            },
+        );
     }
 
     /// True if no log that was found is damaged, or ends below its high watermark.
-    pub(crate) fn are_intact(&self, mut high_watermarks: impl Iterator<Item = (LogId, Offset)>) -> bool {
-        let end = |log| self.strays.get(&log).map_or(Offset::ZERO, |stray| stray.log.log_end_offset());
-        self.strays.values().all(|stray| stray.log.damaged_from().is_none())
+    pub(crate) fn are_intact(
+        &self,
+        mut high_watermarks: impl Iterator<Item = (LogId, Offset)>,
+    ) -> bool {
+        let end = |log| {
+            self.strays
+                .get(&log)
+                .map_or(Offset::ZERO, |stray| stray.log.log_end_offset())
+        };
+        self.strays
+            .values()
+            .all(|stray| stray.log.damaged_from().is_none())
             && high_watermarks.all(|(log, offset)| offset <= end(log))
     }
 
@@ -85,20 +110,41 @@ impl StoredLogs {
             if self.undeleted.remove(&id) {
                 log.truncate_fully_and_start_at(Offset::ZERO);
             }
-            Stray { log, incarnation: self.incarnations, reports: Vec::new(), knows_start: true }
+            Stray {
+                log,
+                incarnation: self.incarnations,
+                reports: Vec::new(),
+                knows_start: true,
+            }
         });
-        for RecoveryReport { end, bytes_cut, reason, .. } in found.reports {
+        for RecoveryReport {
+            end,
+            bytes_cut,
+            reason,
+            ..
+        } in found.reports
+        {
             let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
-            let event = |reason| ClusterEvent::LogRecovered { topic, partition, end, bytes_cut, reason };
+            let event = |reason| ClusterEvent::LogRecovered {
+                topic,
+                partition,
+                end,
+                bytes_cut,
+                reason,
+            };
             turn.fx.event_because(reason.coded(), event);
         }
         // With other replicas, the log may have been truncated on purpose since the checkpoint, and is filled again.
         if spec.replicas.len() == 1 {
             found.log.expect_end(high_watermark);
         }
-        let missing_start = (!found.knows_start).then(|| Offset::ZERO..found.log.log_start_offset());
+        let missing_start =
+            (!found.knows_start).then(|| Offset::ZERO..found.log.log_start_offset());
         let missing_end = found.log.log_end_offset()..high_watermark;
-        let missing = missing_start.iter().chain(found.log.holes()).chain([&missing_end]);
+        let missing = missing_start
+            .iter()
+            .chain(found.log.holes())
+            .chain([&missing_end]);
         for hole in missing.filter(|offsets| !offsets.is_empty()) {
             let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
             turn.fx.event(ClusterEvent::LogDamaged {
@@ -108,7 +154,11 @@ impl StoredLogs {
                 to: Some(hole.end),
             });
             let is_cut_off = spec.replicas.len() > 1 && hole.end >= found.log.log_end_offset();
-            let missing = if is_cut_off { Missing::End(hole.clone()) } else { Missing::Hole(hole.clone()) };
+            let missing = if is_cut_off {
+                Missing::End(hole.clone())
+            } else {
+                Missing::Hole(hole.clone())
+            };
             missing.report(turn, id, &spec.tp, spec.replicas.len());
         }
         for txn in found.log.withheld() {
@@ -118,9 +168,16 @@ impl StoredLogs {
     }
 
     /// Deletes a log that belongs to no known partition. False if there is none with this id.
-    pub(crate) fn delete_stray(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, id: LogId) -> bool {
+    pub(crate) fn delete_stray(
+        &mut self,
+        replicas: &mut Replicas,
+        turn: &mut Turn<'_>,
+        id: LogId,
+    ) -> bool {
         let stray = self.strays.remove(&id);
-        stray.map(|stray| delete(replicas, turn, stray.log)).is_some()
+        stray
+            .map(|stray| delete(replicas, turn, stray.log))
+            .is_some()
     }
 
     /// Takes the result of a log's operation. True if the log is that of a replica here.
@@ -131,17 +188,27 @@ impl StoredLogs {
         (log, incarnation): (LogId, u64),
         result: &IoResult,
     ) -> bool {
-        if let Some(stray) = self.strays.get_mut(&log).filter(|stray| stray.incarnation == incarnation) {
+        if let Some(stray) = self
+            .strays
+            .get_mut(&log)
+            .filter(|stray| stray.incarnation == incarnation)
+        {
             let outcome = stray.log.io_done(result);
-            replicas.ios.submit_queued(turn, &mut stray.log, incarnation);
+            replicas
+                .ios
+                .submit_queued(turn, &mut stray.log, incarnation);
             if let IoOutcome::Failed { error, .. } = outcome {
-                turn.fx.event_because(error.coded(), |reason| ClusterEvent::StorageFailed { reason });
+                turn.fx
+                    .event_because(error.coded(), |reason| ClusterEvent::StorageFailed {
+                        reason,
+                    });
                 replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
             }
             return false;
         }
         let partition = replicas.partitions.get_mut(&log);
-        let Some(partition) = partition.filter(|partition| partition.incarnation == incarnation) else {
+        let Some(partition) = partition.filter(|partition| partition.incarnation == incarnation)
+        else {
             // The log has been deleted meanwhile.
             return false;
         };
@@ -153,13 +220,18 @@ impl StoredLogs {
             partition.log_cut();
             if partition.leading().is_some() && is_internal(&partition.tp.topic) {
                 let (tp, epoch) = (partition.tp.clone(), partition.leader_epoch);
-                replicas.role_changes.push(RoleChange::CutBack { tp, epoch, end });
+                replicas
+                    .role_changes
+                    .push(RoleChange::CutBack { tp, epoch, end });
             }
         }
         if let IoOutcome::Failed { error, .. } = outcome {
             // A full storage tells it itself, once.
             if !failed_before && error != IoError::QuotaExceeded {
-                turn.fx.event_because(error.coded(), |reason| ClusterEvent::StorageFailed { reason });
+                turn.fx
+                    .event_because(error.coded(), |reason| ClusterEvent::StorageFailed {
+                        reason,
+                    });
             }
             if replicas.chores.deadline(&Chore::RetryStorage).is_none() {
                 replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
@@ -178,8 +250,13 @@ impl StoredLogs {
         log: LogId,
         result: &IoResult,
     ) {
-        let IoResult::Failed(error) = result else { return };
-        turn.fx.event_because(error.coded(), |reason| ClusterEvent::StorageFailed { reason });
+        let IoResult::Failed(error) = result else {
+            return;
+        };
+        turn.fx
+            .event_because(error.coded(), |reason| ClusterEvent::StorageFailed {
+                reason,
+            });
         match replicas.partitions.get_mut(&log) {
             // A reassignment has brought the replica back meanwhile, so deleting the log again would delete the new one.
             // Nothing of the new one is in storage yet, because operations complete in order.
@@ -199,15 +276,27 @@ impl StoredLogs {
     /// Repeats the operations that failed.
     pub(crate) fn retry(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>) {
         for log in std::mem::take(&mut self.undeleted) {
-            replicas.ios.submit(turn, IoFor::Deletion(log), IoOp::DeleteLog { log });
+            replicas
+                .ios
+                .submit(turn, IoFor::Deletion(log), IoOp::DeleteLog { log });
         }
         let mut failed = false;
-        for stray in self.strays.values_mut().filter(|stray| stray.log.storage_failed()) {
+        for stray in self
+            .strays
+            .values_mut()
+            .filter(|stray| stray.log.storage_failed())
+        {
             failed = true;
             stray.log.retry_storage();
-            replicas.ios.submit_queued(turn, &mut stray.log, stray.incarnation);
+            replicas
+                .ios
+                .submit_queued(turn, &mut stray.log, stray.incarnation);
         }
-        for partition in replicas.partitions.values_mut().filter(|p| p.log.storage_failed()) {
+        for partition in replicas
+            .partitions
+            .values_mut()
+            .filter(|p| p.log.storage_failed())
+        {
             failed = true;
             partition.log.retry_storage();
             replicas.ios.submit_log(turn, partition);

@@ -43,7 +43,9 @@ pub(crate) struct Tails {
 impl Tails {
     /// Call this after a log has got the result of a write.
     pub fn written(&mut self, replicas: &mut Replicas, now: Instant, id: LogId) {
-        let Some(partition) = replicas.partitions.get_mut(&id) else { return };
+        let Some(partition) = replicas.partitions.get_mut(&id) else {
+            return;
+        };
         let size = partition.log.cached_bytes();
         let known = self.sizes.entry(id).or_default();
         let before = known.0;
@@ -51,15 +53,21 @@ impl Tails {
         let (began, recent) = self.periods.entry(id).or_insert((now, 0));
         *recent = recent.saturating_add(size.saturating_sub(before));
         if now >= *began + PERIOD {
-            partition.log.evict_to(std::mem::take(recent).max(OLD_BYTES));
+            partition
+                .log
+                .evict_to(std::mem::take(recent).max(OLD_BYTES));
             *began = now;
         }
         *known = (partition.log.cached_bytes(), self.added);
         self.size = self.size + known.0 - before;
         let (least, most) = CHECKPOINT_BYTES;
-        let is_shared = self.completed > SHARED_OPS && (before + 1..before + SHARED_BYTES).contains(&size);
-        let every =
-            if is_shared { SHARED_BYTES } else { (SCANNED_BYTES / self.sizes.len()).clamp(least, most) };
+        let is_shared =
+            self.completed > SHARED_OPS && (before + 1..before + SHARED_BYTES).contains(&size);
+        let every = if is_shared {
+            SHARED_BYTES
+        } else {
+            (SCANNED_BYTES / self.sizes.len()).clamp(least, most)
+        };
         partition.log.set_checkpoint_bytes(every as u64);
         self.left = self.left.min(self.size);
         if self.size > CACHE_BYTES.max(self.left + CACHE_BYTES / 16) {
@@ -80,7 +88,10 @@ impl Tails {
     fn evict(&mut self, replicas: &mut Replicas, kept: &dyn Fn(usize, usize) -> usize) {
         self.size = 0;
         for (id, (size, added)) in &mut self.sizes {
-            let kept = kept(*size, (self.added - *added).min(CACHE_BYTES as u64) as usize);
+            let kept = kept(
+                *size,
+                (self.added - *added).min(CACHE_BYTES as u64) as usize,
+            );
             if let Some(partition) = replicas.partitions.get_mut(id).filter(|_| *size > kept) {
                 partition.log.evict_to(kept);
                 *size = partition.log.cached_bytes();

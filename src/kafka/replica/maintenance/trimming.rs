@@ -20,12 +20,17 @@ pub struct Trim {
 impl Trim {
     /// After a reset, a consumer that is behind `offset` goes on there. Otherwise it is out of range, as after retention.
     pub fn new(log: LogId, offset: Offset, is_reset: bool) -> Self {
-        Self { log, offset, is_reset }
+        Self {
+            log,
+            offset,
+            is_reset,
+        }
     }
 
     fn is_done_in(&self, partition: &Partition) -> bool {
         // A crash after a reset must not bring the records back.
-        partition.log.log_start_offset() >= self.offset && (!self.is_reset || partition.log.io_idle())
+        partition.log.log_start_offset() >= self.offset
+            && (!self.is_reset || partition.log.io_idle())
     }
 }
 
@@ -49,15 +54,27 @@ pub(crate) fn led_log(partition: &Partition) -> Option<LedLog> {
     let (epoch, start, high_watermark) = partition.led()?;
     let config = partition.log.config();
     let retention = config.retention.filter(|_| config.delete);
-    Some(LedLog { epoch, start, high_watermark, end: partition.log.log_end_offset(), retention })
+    Some(LedLog {
+        epoch,
+        start,
+        high_watermark,
+        end: partition.log.log_end_offset(),
+        retention,
+    })
 }
 
 /// Does what can be done now, and keeps the rest in `trims`. Returns the followers of the logs that have got shorter.
-pub(crate) fn apply(replicas: &mut Replicas, turn: &mut Turn<'_>, trims: &mut Vec<Trim>) -> Vec<BrokerId> {
+pub(crate) fn apply(
+    replicas: &mut Replicas,
+    turn: &mut Turn<'_>,
+    trims: &mut Vec<Trim>,
+) -> Vec<BrokerId> {
     let mut followers = Vec::new();
 
     trims.retain(|trim| {
-        let Some(partition) = replicas.partitions.get_mut(&trim.log) else { return false };
+        let Some(partition) = replicas.partitions.get_mut(&trim.log) else {
+            return false;
+        };
         if trim.is_reset {
             partition.reset_at = partition.reset_at.max(trim.offset);
         }
@@ -65,11 +82,18 @@ pub(crate) fn apply(replicas: &mut Replicas, turn: &mut Turn<'_>, trims: &mut Ve
         let start = partition.log.log_start_offset();
         if start < trim.offset && trim.offset <= partition.high_watermark {
             partition.log.abort_cleaning();
-            partition.cleaning.tell(&partition.tp, &mut partition.log, turn.fx);
+            partition
+                .cleaning
+                .tell(&partition.tp, &mut partition.log, turn.fx);
             if partition.log.delete_before(trim.offset, turn.date()) > start {
                 replicas.touched.insert(trim.log);
-                followers
-                    .extend(partition.leading().into_iter().flat_map(|it| it.followers()).map(|(id, _)| id));
+                followers.extend(
+                    partition
+                        .leading()
+                        .into_iter()
+                        .flat_map(|it| it.followers())
+                        .map(|(id, _)| id),
+                );
             }
             replicas.ios.submit_log(turn, partition);
         }

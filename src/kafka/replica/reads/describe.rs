@@ -49,7 +49,10 @@ pub(crate) fn log_dirs(
     let mut topics: Vec<DescribeLogDirsTopic> = Vec::new();
     // The partitions of a topic follow each other.
     for partition in replicas.partitions.values() {
-        let TopicPartition { topic, partition: index } = &partition.tp;
+        let TopicPartition {
+            topic,
+            partition: index,
+        } = &partition.tp;
         if request.topics.is_some() && !asked.contains(&partition.id) {
             continue;
         }
@@ -61,16 +64,28 @@ pub(crate) fn log_dirs(
             .with_partition_index(index.0)
             .with_partition_size(partition.log.size_bytes() as i64)
             .with_offset_lag(lag.max(0));
-        match topics.last_mut().filter(|known| known.name.as_str() == topic.as_str()) {
+        match topics
+            .last_mut()
+            .filter(|known| known.name.as_str() == topic.as_str())
+        {
             Some(known) => known.partitions.push(described),
             None => topics.push(
-                DescribeLogDirsTopic::default().with_name(wire(topic)).with_partitions(vec![described]),
+                DescribeLogDirsTopic::default()
+                    .with_name(wire(topic))
+                    .with_partitions(vec![described]),
             ),
         }
     }
     let space = space.unwrap_or_else(|| {
-        let used: u64 = replicas.partitions.values().map(|partition| partition.log.size_bytes()).sum();
-        Space { total_bytes: MEMORY_BYTES, usable_bytes: (MEMORY_BYTES - used as i64).max(0) }
+        let used: u64 = replicas
+            .partitions
+            .values()
+            .map(|partition| partition.log.size_bytes())
+            .sum();
+        Space {
+            total_bytes: MEMORY_BYTES,
+            usable_bytes: (MEMORY_BYTES - used as i64).max(0),
+        }
     });
     let result = DescribeLogDirsResult::default()
         .with_log_dir(StrBytes::from_static_str(LOG_DIR))
@@ -86,10 +101,21 @@ pub(crate) fn alter_log_dirs(
     request: &AlterReplicaLogDirsRequest,
 ) -> AlterReplicaLogDirsResponse {
     let mut response = request.refuse(0, ErrorCode::LogDirNotFound, "");
-    let dirs = request.dirs.iter().flat_map(|dir| dir.topics.iter().map(|_| dir.path.as_str()));
-    for (topic, _) in response.results.iter_mut().zip(dirs).filter(|(_, dir)| *dir == LOG_DIR) {
+    let dirs = request
+        .dirs
+        .iter()
+        .flat_map(|dir| dir.topics.iter().map(|_| dir.path.as_str()));
+    for (topic, _) in response
+        .results
+        .iter_mut()
+        .zip(dirs)
+        .filter(|(_, dir)| *dir == LOG_DIR)
+    {
         for partition in &mut topic.partitions {
-            let outcome = match replicas.directory.named(&topic.topic_name, partition.partition_index) {
+            let outcome = match replicas
+                .directory
+                .named(&topic.topic_name, partition.partition_index)
+            {
                 Ok(log) if replicas.partitions.contains_key(&log) => None,
                 Ok(_) => Some(ErrorCode::ReplicaNotAvailable),
                 Err(error) => Some(error),
@@ -113,7 +139,9 @@ pub(crate) fn producers(
                 Err(error) => answer.with_error_code(error.code()),
             }
         });
-        TopicResponse::default().with_name(asked.name.clone()).with_partitions(partitions.collect())
+        TopicResponse::default()
+            .with_name(asked.name.clone())
+            .with_partitions(partitions.collect())
     });
     DescribeProducersResponse::default().with_topics(topics.collect())
 }
@@ -131,7 +159,11 @@ fn producers_of(
             .with_producer_epoch(entry.epoch.0.into())
             .with_last_sequence(entry.last_sequence().unwrap_or(-1))
             .with_last_timestamp(entry.last_timestamp)
-            .with_coordinator_epoch(entry.last_marker.map_or(-1, |marker| marker.coordinator_epoch))
+            .with_coordinator_epoch(
+                entry
+                    .last_marker
+                    .map_or(-1, |marker| marker.coordinator_epoch),
+            )
             .with_current_txn_start_offset(entry.txn_start.map_or(-1, |start| start.0))
     });
     Ok(producers.collect())

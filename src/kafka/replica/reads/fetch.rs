@@ -121,7 +121,10 @@ impl Fetches {
         match self.read_request(replicas, call, request, from_client) {
             Ok(fetch) => Some(fetch),
             Err(error) => {
-                call.turn.fx.reply(call.token, FetchResponse::default().with_error_code(error.code()));
+                call.turn.fx.reply(
+                    call.token,
+                    FetchResponse::default().with_error_code(error.code()),
+                );
                 None
             }
         }
@@ -136,7 +139,11 @@ impl Fetches {
     ) -> Result<DelayedFetch, ErrorCode> {
         let (now, version) = (call.turn.now, call.version);
         let by_state = version >= REPLICA_STATE_VERSION;
-        let replica = if by_state { request.replica_state.replica_id } else { request.replica_id };
+        let replica = if by_state {
+            request.replica_state.replica_id
+        } else {
+            request.replica_id
+        };
         let follower = (!from_client && replica.0 >= 0).then_some(BrokerId(replica.0));
         let broker_epoch = (by_state && request.replica_state.replica_epoch >= 0)
             .then_some(BrokerEpoch(request.replica_state.replica_epoch));
@@ -155,20 +162,36 @@ impl Fetches {
             topic.partitions.into_iter().map(name)
         });
         let resolve = |entry: &mut FetchEntry| {
-            let log = replicas.directory.resolve(by_id, &entry.topic, entry.topic_id, entry.index);
+            let log = replicas
+                .directory
+                .resolve(by_id, &entry.topic, entry.topic_id, entry.index);
             entry.log = log.and_then(|(log, _)| readable_in(replicas, version, follower, log));
             if from_client && replica.0 >= 0 {
                 entry.check_replica(replicas, BrokerId(replica.0));
             }
         };
         let read_committed = request.isolation_level == READ_COMMITTED;
-        let requester = Requester { follower, broker_epoch, read_committed };
+        let requester = Requester {
+            follower,
+            broker_epoch,
+            read_committed,
+        };
         let session = (request.session_id, request.session_epoch);
-        let (session, entries) =
-            self.sessions.take(now, session, (requester, by_id), (named, forgotten), resolve)?;
-        let own_max = if follower.is_some() { i64::MAX } else { replicas.config.fetch_max_bytes() };
-        let bytes_max =
-            (request.max_bytes.max(0) as usize).min(own_max.max(0) as usize).min(RESPONSE_BYTES_MAX);
+        let (session, entries) = self.sessions.take(
+            now,
+            session,
+            (requester, by_id),
+            (named, forgotten),
+            resolve,
+        )?;
+        let own_max = if follower.is_some() {
+            i64::MAX
+        } else {
+            replicas.config.fetch_max_bytes()
+        };
+        let bytes_max = (request.max_bytes.max(0) as usize)
+            .min(own_max.max(0) as usize)
+            .min(RESPONSE_BYTES_MAX);
         let is_for_repair = !from_client && replica.0 == DEBUGGING_REPLICA;
         Ok(DelayedFetch {
             token: call.token,
@@ -187,8 +210,17 @@ impl Fetches {
     }
 
     /// Answers the earlier fetch of a follower that has sent another.
-    pub(crate) fn release(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, follower: BrokerId) {
-        if let Some(mut fetch) = self.of_followers.remove(&follower).and_then(|id| self.parked.remove(id)) {
+    pub(crate) fn release(
+        &mut self,
+        replicas: &mut Replicas,
+        turn: &mut Turn<'_>,
+        follower: BrokerId,
+    ) {
+        if let Some(mut fetch) = self
+            .of_followers
+            .remove(&follower)
+            .and_then(|id| self.parked.remove(id))
+        {
             fetch.deadline = turn.now;
             self.serve(replicas, turn, fetch);
         }
@@ -204,7 +236,12 @@ impl Fetches {
     }
 
     /// Answers a fetch, or parks it.
-    pub(crate) fn serve(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, mut fetch: DelayedFetch) {
+    pub(crate) fn serve(
+        &mut self,
+        replicas: &mut Replicas,
+        turn: &mut Turn<'_>,
+        mut fetch: DelayedFetch,
+    ) {
         if let Some(busy) = self.sessions.busy(replicas, fetch.session) {
             fetch.entries = busy;
         }
@@ -213,7 +250,10 @@ impl Fetches {
         let (mut bytes, mut urgent, mut left, mut min_one) = (0, false, fetch.bytes_max, true);
         for (at, entry) in fetch.entries.iter().enumerate() {
             let read = entry.read(replicas, fetch.reader(), left, min_one);
-            let taken = read.storage.as_ref().map_or(read.bytes, |(_, storage)| storage.bytes_max.max(1));
+            let taken = read
+                .storage
+                .as_ref()
+                .map_or(read.bytes, |(_, storage)| storage.bytes_max.max(1));
             min_one &= taken == 0;
             left = left.saturating_sub(taken);
             bytes += read.bytes;
@@ -225,7 +265,8 @@ impl Fetches {
         }
         let is_enough = || {
             let each = fetch.entries.iter().zip(&data);
-            let filled = each.map(|(entry, data)| entry.filled_bytes(replicas, fetch.reader(), data));
+            let filled =
+                each.map(|(entry, data)| entry.filled_bytes(replicas, fetch.reader(), data));
             bytes >= fetch.min_bytes
                 || (bytes > 0 && filled.fold(0, usize::saturating_add) >= fetch.min_bytes)
         };
@@ -239,7 +280,8 @@ impl Fetches {
     }
 
     fn park(&mut self, now: Instant, mut fetch: DelayedFetch, data: &[PartitionData]) {
-        let (session, follower, mut deadline) = (fetch.session, fetch.requester.follower, fetch.deadline);
+        let (session, follower, mut deadline) =
+            (fetch.session, fetch.requester.follower, fetch.deadline);
         if !fetch.is_in_session() {
             for (at, entry) in fetch.entries.iter().enumerate() {
                 fetch.by_log.extend(entry.log.map(|log| (log, at)));
@@ -256,7 +298,8 @@ impl Fetches {
         let logs = fetch.by_log.keys().copied().collect();
         let id = self.parked.park(fetch, logs, deadline);
         self.sessions.parks(session, id);
-        self.of_followers.extend(follower.map(|follower| (follower, id)));
+        self.of_followers
+            .extend(follower.map(|follower| (follower, id)));
     }
 
     fn read_from_storage(
@@ -277,19 +320,33 @@ impl Fetches {
                     read.bytes_max = RESPONSE_BYTES_MAX;
                     Ahead::Nothing
                 }
-                IoOp::Read { log, from, bytes_max } => {
-                    self.read_ahead.claim(*log, read.edition, (*from, *bytes_max), (number, entry))
+                IoOp::Read {
+                    log,
+                    from,
+                    bytes_max,
+                } => {
+                    self.read_ahead
+                        .claim(*log, read.edition, (*from, *bytes_max), (number, entry))
                 }
                 _ => Ahead::Nothing,
             };
             match ahead {
                 Ahead::Ready(chunks) => ready.push((entry, chunks)),
                 Ahead::Underway => {}
-                Ahead::Nothing => replicas.ios.submit(turn, IoFor::Fetch { number, entry }, op),
+                Ahead::Nothing => replicas
+                    .ios
+                    .submit(turn, IoFor::Fetch { number, entry }, op),
             }
             waiting.insert(entry, read);
         }
-        self.reading.insert(number, ReadingFetch { fetch, data, waiting });
+        self.reading.insert(
+            number,
+            ReadingFetch {
+                fetch,
+                data,
+                waiting,
+            },
+        );
         for (entry, chunks) in ready {
             self.storage_read(replicas, turn, (number, entry), IoResult::Read(chunks));
         }
@@ -316,11 +373,17 @@ impl Fetches {
         (number, entry): (u64, usize),
         result: IoResult,
     ) {
-        let Some(reading) = self.reading.get_mut(&number) else { return };
-        let Some(read) = reading.waiting.remove(&entry) else { return };
+        let Some(reading) = self.reading.get_mut(&number) else {
+            return;
+        };
+        let Some(read) = reading.waiting.remove(&entry) else {
+            return;
+        };
         let mut read_on = None;
-        if let (Some(wanted), Some(data)) = (reading.fetch.entries.get(entry), reading.data.get_mut(entry))
-            && let Ok(log) = wanted.log
+        if let (Some(wanted), Some(data)) = (
+            reading.fetch.entries.get(entry),
+            reading.data.get_mut(entry),
+        ) && let Ok(log) = wanted.log
         {
             match wanted.fill(replicas, turn, data, &read, result) {
                 // A repair takes an empty response for the end of the log.
@@ -328,7 +391,11 @@ impl Fetches {
                     *data = wanted.failed(ErrorCode::KafkaStorageError);
                 }
                 Ok(chunks) => {
-                    let next = data.records.as_ref().filter(|_| !reading.fetch.is_own).and_then(end_of);
+                    let next = data
+                        .records
+                        .as_ref()
+                        .filter(|_| !reading.fetch.is_own)
+                        .and_then(end_of);
                     read_on = next.map(|next| (log, wanted.offset, next)).zip(chunks);
                 }
                 Err(ErrorCode::KafkaStorageError) if reading.fetch.is_for_repair => {
@@ -343,7 +410,8 @@ impl Fetches {
             self.answer(replicas, turn, fetch, data);
         }
         if let Some((way, chunks)) = read_on {
-            self.read_ahead.read_on(replicas, turn, way, chunks, read.bytes_max);
+            self.read_ahead
+                .read_on(replicas, turn, way, chunks, read.bytes_max);
         }
     }
 
@@ -361,7 +429,9 @@ impl Fetches {
             SessionUse::None => 0,
             SessionUse::Opens => {
                 let by_id = fetch.version >= TOPIC_ID_VERSION;
-                let opened = self.sessions.open(turn.now, (fetch.requester, by_id), &fetch.entries, &data);
+                let opened =
+                    self.sessions
+                        .open(turn.now, (fetch.requester, by_id), &fetch.entries, &data);
                 opened.map_or(0, |id| id.0)
             }
             SessionUse::Continues { id, .. } => id.0,
@@ -421,9 +491,13 @@ impl Fetches {
             News::Within(delay) => self.parked.hasten(id, now + delay),
         });
         for id in self.parked.watchers(log) {
-            let Some(fetch) = self.parked.operation(id) else { continue };
+            let Some(fetch) = self.parked.operation(id) else {
+                continue;
+            };
             let entry = fetch.by_log.get(&log).and_then(|at| fetch.entries.get(*at));
-            if entry.zip(partition).is_none_or(|(entry, partition)| entry.has_news(partition, fetch.reader()))
+            if entry
+                .zip(partition)
+                .is_none_or(|(entry, partition)| entry.has_news(partition, fetch.reader()))
             {
                 self.woken.insert(id);
             }
@@ -460,20 +534,36 @@ impl DelayedFetch {
         replicas.fetched_at.insert(follower, now);
         for entry in &self.entries {
             let Ok(log) = entry.log else { continue };
-            let Some(partition) = replicas.partitions.get_mut(&log) else { continue };
-            if partition.leading_in(entry.leader_epoch).is_err() || entry.diverging(partition).is_some() {
+            let Some(partition) = replicas.partitions.get_mut(&log) else {
+                continue;
+            };
+            if partition.leading_in(entry.leader_epoch).is_err()
+                || entry.diverging(partition).is_some()
+            {
                 continue;
             }
             let (broker_epoch, offset, log_start) =
                 (self.requester.broker_epoch, entry.offset, entry.log_start);
-            partition.follower_fetched(now, FollowerFetch { follower, broker_epoch, offset, log_start });
+            partition.follower_fetched(
+                now,
+                FollowerFetch {
+                    follower,
+                    broker_epoch,
+                    offset,
+                    log_start,
+                },
+            );
             replicas.touched.insert(log);
             isr_checks::maybe_expand(replicas, log, follower);
         }
     }
 
     fn reader(&self) -> Reader {
-        if self.is_for_repair { Reader::Follower } else { self.requester.reader() }
+        if self.is_for_repair {
+            Reader::Follower
+        } else {
+            self.requester.reader()
+        }
     }
 
     fn is_in_session(&self) -> bool {
@@ -493,7 +583,12 @@ fn readable_in(
     log: LogId,
 ) -> Result<LogId, ErrorCode> {
     let old = version < ZSTD_VERSION && follower.is_none();
-    let codec = || replicas.partitions.get(&log).and_then(|partition| partition.config.compression);
+    let codec = || {
+        replicas
+            .partitions
+            .get(&log)
+            .and_then(|partition| partition.config.compression)
+    };
     if old && codec() == Some(Compression::Zstd) {
         return Err(ErrorCode::UnsupportedCompressionType);
     }
@@ -501,10 +596,18 @@ fn readable_in(
 }
 
 /// Notes up to which offset a follower got records.
-fn note_served(replicas: &mut Replicas, follower: BrokerId, entries: &[FetchEntry], data: &[PartitionData]) {
+fn note_served(
+    replicas: &mut Replicas,
+    follower: BrokerId,
+    entries: &[FetchEntry],
+    data: &[PartitionData],
+) {
     for (entry, data) in entries.iter().zip(data) {
         let empty = data.records.as_ref().is_none_or(Bytes::is_empty);
-        let partition = entry.log.ok().and_then(|log| replicas.partitions.get_mut(&log));
+        let partition = entry
+            .log
+            .ok()
+            .and_then(|log| replicas.partitions.get_mut(&log));
         if let Some(partition) = partition.filter(|_| !empty) {
             let end = partition.log.log_end_offset();
             if let Some(leader) = partition.leading_mut() {

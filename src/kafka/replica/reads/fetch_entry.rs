@@ -50,19 +50,29 @@ pub(crate) struct Told {
 
 impl Told {
     /// Before the first response.
-    pub(crate) const NOTHING: Told = Told { high_watermark: -1, log_start: -1 };
+    pub(crate) const NOTHING: Told = Told {
+        high_watermark: -1,
+        log_start: -1,
+    };
 
     /// The offsets in `data`. After an error or a divergence the high watermark is sent again.
     pub(crate) fn by(data: &PartitionData) -> Told {
         let counts = data.error_code == 0 && data.diverging_epoch.end_offset < 0;
         let high_watermark = if counts { data.high_watermark } else { -1 };
-        Told { high_watermark, log_start: data.log_start_offset }
+        Told {
+            high_watermark,
+            log_start: data.log_start_offset,
+        }
     }
 
     /// True if `data` has something that the fetcher does not know.
     pub(crate) fn is_news(self, data: &PartitionData) -> bool {
-        let records = data.records.as_ref().is_some_and(|records| !records.is_empty());
-        let moved = self.high_watermark != data.high_watermark || self.log_start != data.log_start_offset;
+        let records = data
+            .records
+            .as_ref()
+            .is_some_and(|records| !records.is_empty());
+        let moved =
+            self.high_watermark != data.high_watermark || self.log_start != data.log_start_offset;
         let moved = moved && !mutated(Mutation::SessionForgetsHighWatermark);
         records || moved || data.error_code != 0 || data.diverging_epoch.epoch >= 0
     }
@@ -81,7 +91,9 @@ impl Requester {
     pub(crate) fn reader(self) -> Reader {
         match self.follower {
             Some(_) => Reader::Follower,
-            None => Reader::Consumer { read_committed: self.read_committed },
+            None => Reader::Consumer {
+                read_committed: self.read_committed,
+            },
         }
     }
 }
@@ -110,11 +122,17 @@ impl Reader {
 
     /// Adds the aborted transactions to records that were read, for `read_committed`.
     fn add_aborted(self, partition: &Partition, from: Offset, data: &mut PartitionData) {
-        if self != (Reader::Consumer { read_committed: true }) {
+        if self
+            != (Reader::Consumer {
+                read_committed: true,
+            })
+        {
             return;
         }
         let end = data.records.as_ref().and_then(end_of);
-        let mut aborted = end.map(|end| partition.log.aborted_between(from, end)).unwrap_or_default();
+        let mut aborted = end
+            .map(|end| partition.log.aborted_between(from, end))
+            .unwrap_or_default();
         // These have no marker, so the consumer would also drop their producers' later records.
         aborted.retain(|txn| !partition.log.withheld().contains(txn));
         let wire = |aborted: AbortedTxn| {
@@ -149,13 +167,22 @@ pub(crate) struct EntryRead {
 
 impl EntryRead {
     fn urgent(data: PartitionData) -> Self {
-        EntryRead { data, bytes: 0, urgent: true, storage: None }
+        EntryRead {
+            data,
+            bytes: 0,
+            urgent: true,
+            storage: None,
+        }
     }
 }
 
 impl FetchEntry {
     /// A partition as a request names it. The log is looked up later.
-    pub(crate) fn new(topic: &messages::TopicName, topic_id: Uuid, wanted: &FetchPartition) -> Self {
+    pub(crate) fn new(
+        topic: &messages::TopicName,
+        topic_id: Uuid,
+        wanted: &FetchPartition,
+    ) -> Self {
         Self {
             topic: topic.clone(),
             topic_id,
@@ -177,7 +204,9 @@ impl FetchEntry {
 
     /// Refuses a client that claims to be a follower which the partition does not have.
     pub(crate) fn check_replica(&mut self, replicas: &Replicas, claimed: BrokerId) {
-        let led = self.log.and_then(|log| replicas.led_in(log, self.leader_epoch));
+        let led = self
+            .log
+            .and_then(|log| replicas.led_in(log, self.leader_epoch));
         if led.is_ok_and(|led| led.leader == Some(claimed) || !led.replicas.contains(&claimed)) {
             self.log = Err(match self.leader_epoch {
                 Some(_) => ErrorCode::UnknownLeaderEpoch,
@@ -200,30 +229,52 @@ impl FetchEntry {
     /// The partition in a response, with an error.
     pub(crate) fn failed(&self, error: ErrorCode) -> PartitionData {
         // Kafka refuses what its metadata lacks before it asks the replicas, and then leaves the list empty.
-        let is_unknown = matches!(error, ErrorCode::UnknownTopicOrPartition | ErrorCode::UnknownTopicId);
-        self.empty().with_error_code(error.code()).with_aborted_transactions(is_unknown.then(Vec::new))
+        let is_unknown = matches!(
+            error,
+            ErrorCode::UnknownTopicOrPartition | ErrorCode::UnknownTopicId
+        );
+        self.empty()
+            .with_error_code(error.code())
+            .with_aborted_transactions(is_unknown.then(Vec::new))
     }
 
     /// The size that the records in `data` would have if a part of the next batch filled them up to the partition's limit.
-    pub(crate) fn filled_bytes(&self, replicas: &Replicas, reader: Reader, data: &PartitionData) -> usize {
+    pub(crate) fn filled_bytes(
+        &self,
+        replicas: &Replicas,
+        reader: Reader,
+        data: &PartitionData,
+    ) -> usize {
         let bytes = data.records.as_ref().map_or(0, Bytes::len);
         let next = data.records.as_ref().and_then(end_of);
         let partition = self.log.ok().and_then(|log| replicas.partitions.get(&log));
         let has_more = partition.is_some_and(|partition| {
             reader.limit(partition) > next.unwrap_or(self.offset_in(partition, reader))
         });
-        if has_more { bytes.max(self.bytes_max) } else { bytes }
+        if has_more {
+            bytes.max(self.bytes_max)
+        } else {
+            bytes
+        }
     }
 
     /// Reads at most `left` bytes from memory; if the records are not in memory, returns the storage operation that
     /// reads them. With `min_one` it reads at least one batch, however large.
-    pub(crate) fn read(&self, replicas: &Replicas, reader: Reader, left: usize, min_one: bool) -> EntryRead {
+    pub(crate) fn read(
+        &self,
+        replicas: &Replicas,
+        reader: Reader,
+        left: usize,
+        min_one: bool,
+    ) -> EntryRead {
         let follower = reader == Reader::Follower;
         let partition = self.log.and_then(|log| {
             let partition = replicas.led_in(log, self.leader_epoch)?;
             // A suspended leader still serves followers: if another leader was elected, their epochs reveal it.
             let serves = follower || !replicas.suspended;
-            serves.then_some(partition).ok_or(ErrorCode::NotLeaderOrFollower)
+            serves
+                .then_some(partition)
+                .ok_or(ErrorCode::NotLeaderOrFollower)
         });
         let partition = match partition {
             Ok(partition) => partition,
@@ -237,7 +288,9 @@ impl FetchEntry {
             .with_last_stable_offset(partition.readable_end(true).0)
             .with_log_start_offset(partition.log.log_start_offset().0);
         if let Some((epoch, end)) = self.diverging(partition) {
-            data.diverging_epoch = EpochEndOffset::default().with_epoch(epoch.0).with_end_offset(end.0);
+            data.diverging_epoch = EpochEndOffset::default()
+                .with_epoch(epoch.0)
+                .with_end_offset(end.0);
             return EntryRead::urgent(data);
         }
         let (from, up_to) = (self.offset_in(partition, reader), reader.limit(partition));
@@ -250,26 +303,48 @@ impl FetchEntry {
             ReadOutcome::OutOfRange => {
                 // A follower needs the log start offset if its own log ends below it.
                 let log_start = if follower { data.log_start_offset } else { -1 };
-                EntryRead::urgent(self.failed(ErrorCode::OffsetOutOfRange).with_log_start_offset(log_start))
+                EntryRead::urgent(
+                    self.failed(ErrorCode::OffsetOutOfRange)
+                        .with_log_start_offset(log_start),
+                )
             }
             ReadOutcome::Batches(records) => {
                 let bytes = records.len();
                 data.records = Some(records);
                 reader.add_aborted(partition, from, &mut data);
-                EntryRead { data, bytes, urgent: self.has_old_log_start(partition, reader), storage: None }
+                EntryRead {
+                    data,
+                    bytes,
+                    urgent: self.has_old_log_start(partition, reader),
+                    storage: None,
+                }
             }
             ReadOutcome::NeedsIo(op) => {
                 let (truncations, edition) = (partition.log.truncations(), partition.log.edition());
                 let leader_epoch = partition.leader_epoch;
-                let read = StorageRead { reader, from, up_to, bytes_max, truncations, edition, leader_epoch };
-                EntryRead { data, bytes: 0, urgent: false, storage: Some((op, read)) }
+                let read = StorageRead {
+                    reader,
+                    from,
+                    up_to,
+                    bytes_max,
+                    truncations,
+                    edition,
+                    leader_epoch,
+                };
+                EntryRead {
+                    data,
+                    bytes: 0,
+                    urgent: false,
+                    storage: Some((op, read)),
+                }
             }
         }
     }
 
     /// Adds the current leader to an error, if known. For versions without the field, the caller removes it.
     fn with_leader(&self, replicas: &Replicas, mut data: PartitionData) -> PartitionData {
-        if let Some((leader, epoch)) = self.log.ok().and_then(|log| replicas.directory.leader(log)) {
+        if let Some((leader, epoch)) = self.log.ok().and_then(|log| replicas.directory.leader(log))
+        {
             data.current_leader = LeaderIdAndEpoch::default()
                 .with_leader_id(messages::BrokerId(leader.0))
                 .with_leader_epoch(epoch.0);
@@ -284,13 +359,18 @@ impl FetchEntry {
         if mutated(Mutation::IgnoreDivergence) {
             return None;
         }
-        let end = if mutated(Mutation::EpochEndOffByOne) { end.plus(1) } else { end };
+        let end = if mutated(Mutation::EpochEndOffByOne) {
+            end.plus(1)
+        } else {
+            end
+        };
         (epoch < last_fetched || end < self.offset).then_some((epoch, end))
     }
 
     /// True if this leader does not know the epoch that the fetcher read last: that was from a diverged leader.
     fn has_unknown_epoch(&self, partition: &Partition) -> bool {
-        self.last_fetched_epoch.is_some_and(|epoch| partition.end_offset_for_epoch(epoch).is_none())
+        self.last_fetched_epoch
+            .is_some_and(|epoch| partition.end_offset_for_epoch(epoch).is_none())
     }
 
     /// True if another fetch would tell neither side anything, until the partition changes.
@@ -300,12 +380,16 @@ impl FetchEntry {
             log_start: partition.log.log_start_offset().0,
         };
         let is_noted = |id| {
-            let leader = partition.leading().filter(|leader| !leader.followers_ahead());
+            let leader = partition
+                .leading()
+                .filter(|leader| !leader.followers_ahead());
             partition.isr.contains(&id)
-                && leader.and_then(|leader| leader.follower(id)).is_some_and(|noted| {
-                    (noted.log_end, noted.log_start, noted.broker_epoch)
-                        == (Some(self.offset), self.log_start, requester.broker_epoch)
-                })
+                && leader
+                    .and_then(|leader| leader.follower(id))
+                    .is_some_and(|noted| {
+                        (noted.log_end, noted.log_start, noted.broker_epoch)
+                            == (Some(self.offset), self.log_start, requester.broker_epoch)
+                    })
         };
         self.told == offsets
             && !self.has_news(partition, requester.reader())
@@ -334,7 +418,8 @@ impl FetchEntry {
 
     /// True if a follower's session has not heard of the last deletion of records. DeleteRecords waits for that.
     fn has_old_log_start(&self, partition: &Partition, reader: Reader) -> bool {
-        reader == Reader::Follower && (0..partition.log.log_start_offset().0).contains(&self.told.log_start)
+        reader == Reader::Follower
+            && (0..partition.log.log_start_offset().0).contains(&self.told.log_start)
     }
 
     /// Puts the records that storage read into the response, and returns their chunks. `None` if the log was truncated
@@ -349,7 +434,8 @@ impl FetchEntry {
     ) -> Result<Option<Vec<Chunk>>, ErrorCode> {
         let log = self.log?;
         let partition = replicas.partitions.get(&log);
-        let leads = partition.filter(|p| p.leading().is_some() && p.leader_epoch == read.leader_epoch);
+        let leads =
+            partition.filter(|p| p.leading().is_some() && p.leader_epoch == read.leader_epoch);
         let Some(partition) = leads else {
             *data = self.failed(ErrorCode::NotLeaderOrFollower);
             return Ok(None);
@@ -363,11 +449,15 @@ impl FetchEntry {
         };
         // The log has lost these records meanwhile, and no longer knows which were aborted. The empty response makes the
         // reader fetch again.
-        if partition.log.truncations() != read.truncations || read.from < partition.log.log_start_offset() {
+        if partition.log.truncations() != read.truncations
+            || read.from < partition.log.log_start_offset()
+        {
             read.reader.add_aborted(partition, read.from, data);
             return Ok(None);
         }
-        let found = partition.log.supply(&chunks, read.from, read.up_to, read.bytes_max, true);
+        let found = partition
+            .log
+            .supply(&chunks, read.from, read.up_to, read.bytes_max, true);
         data.records = Some(if read.reader == Reader::Follower {
             found.map_err(|damaged| damage::found(replicas, turn, log, damaged))?
         } else {
@@ -385,5 +475,8 @@ impl FetchEntry {
 
 /// The offset after the last record, if there are any.
 pub(crate) fn end_of(records: &Bytes) -> Option<Offset> {
-    batches(records).map_while(Result::ok).last().map(|(header, _)| header.next_offset())
+    batches(records)
+        .map_while(Result::ok)
+        .last()
+        .map(|(header, _)| header.next_offset())
 }

@@ -25,7 +25,8 @@ use tabmq_protocol::messages::offset_for_leader_epoch_response::{
     EpochEndOffset, OffsetForLeaderTopicResult,
 };
 use tabmq_protocol::messages::{
-    self, ListOffsetsRequest, ListOffsetsResponse, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,
+    self, ListOffsetsRequest, ListOffsetsResponse, OffsetForLeaderEpochRequest,
+    OffsetForLeaderEpochResponse,
 };
 
 use super::fetch::READ_COMMITTED;
@@ -95,7 +96,11 @@ fn check_version(timestamp: i64, version: i16) -> Result<(), ErrorCode> {
         EARLIEST_PENDING_UPLOAD => 11,
         _ => 0,
     };
-    if version < first { Err(ErrorCode::UnsupportedVersion) } else { Ok(()) }
+    if version < first {
+        Err(ErrorCode::UnsupportedVersion)
+    } else {
+        Ok(())
+    }
 }
 
 /// The look-ups by time that wait for storage.
@@ -116,30 +121,44 @@ impl Lookups {
     ) {
         let (token, version) = (call.token, call.version);
         let number = self.number();
-        let mut delayed =
-            DelayedListOffsets { token, version, response: ListOffsetsResponse::default(), waiting: 0 };
+        let mut delayed = DelayedListOffsets {
+            token,
+            version,
+            response: ListOffsetsResponse::default(),
+            waiting: 0,
+        };
         let twice = named_twice(&request);
         for (topic_at, topic) in request.topics.into_iter().enumerate() {
             let mut answer = ListOffsetsTopicResponse::default().with_name(topic.name.clone());
             for wanted in topic.partitions {
                 let partition_at = answer.partitions.len();
                 let index = wanted.partition_index;
-                let mut response = ListOffsetsPartitionResponse::default().with_partition_index(index);
+                let mut response =
+                    ListOffsetsPartitionResponse::default().with_partition_index(index);
                 if twice.contains(&(topic.name.clone(), index)) {
                     // A partition that is named twice is answered once.
-                    if answer.partitions.iter().all(|answered| answered.partition_index != index) {
+                    if answer
+                        .partitions
+                        .iter()
+                        .all(|answered| answered.partition_index != index)
+                    {
                         fill(&mut response, version, Err(ErrorCode::InvalidRequest));
                         answer.partitions.push(response);
                     }
                     continue;
                 }
                 let place = (number, topic_at, partition_at);
-                match replicas.directory.named(&topic.name, index).and_then(|log| {
-                    check_version(wanted.timestamp, version)?;
-                    let partition = replicas.led_in(log, epoch_of(wanted.current_leader_epoch))?;
-                    let up_to = partition.readable_end(request.isolation_level == READ_COMMITTED);
-                    find_offset(replicas, partition, up_to, wanted.timestamp, place)
-                }) {
+                match replicas
+                    .directory
+                    .named(&topic.name, index)
+                    .and_then(|log| {
+                        check_version(wanted.timestamp, version)?;
+                        let partition =
+                            replicas.led_in(log, epoch_of(wanted.current_leader_epoch))?;
+                        let up_to =
+                            partition.readable_end(request.isolation_level == READ_COMMITTED);
+                        find_offset(replicas, partition, up_to, wanted.timestamp, place)
+                    }) {
                     Ok(Found::Answer(found)) => fill(&mut response, version, found),
                     Err(error) => fill(&mut response, version, Err(error)),
                     Ok(Found::NeedsStorage(op, lookup)) => {
@@ -177,12 +196,16 @@ impl Lookups {
         id: u64,
         result: IoResult,
     ) {
-        let Some(lookup) = self.reading.remove(&id) else { return };
+        let Some(lookup) = self.reading.remove(&id) else {
+            return;
+        };
         let found = match lookup.go_on(replicas, result) {
             Found::NeedsStorage(op, lookup) => return self.read(replicas, turn, op, lookup),
             Found::Answer(found) => found,
         };
-        let Some(delayed) = self.requests.get_mut(&lookup.number) else { return };
+        let Some(delayed) = self.requests.get_mut(&lookup.number) else {
+            return;
+        };
         let topic = delayed.response.topics.get_mut(lookup.topic);
         if let Some(response) = topic.and_then(|t| t.partitions.get_mut(lookup.partition)) {
             fill(response, delayed.version, found);
@@ -200,13 +223,21 @@ impl Lookup {
     /// Continues a look-up with the records that storage has read.
     fn go_on(self, replicas: &Replicas, result: IoResult) -> Found {
         let partition = replicas.partitions.get(&self.log);
-        let partition = partition.filter(|p| p.leading().is_some() && p.leader_epoch == self.leader_epoch);
+        let partition =
+            partition.filter(|p| p.leading().is_some() && p.leader_epoch == self.leader_epoch);
         match (partition, result) {
             (None, _) => Found::Answer(Err(ErrorCode::NotLeaderOrFollower)),
             (Some(partition), IoResult::Read(chunks)) => {
-                let Lookup { timestamp, up_to, at, .. } = self;
+                let Lookup {
+                    timestamp,
+                    up_to,
+                    at,
+                    ..
+                } = self;
                 let step = if partition.log.truncations() == self.truncations {
-                    partition.log.resume_timestamp_lookup(timestamp, up_to, at, &chunks)
+                    partition
+                        .log
+                        .resume_timestamp_lookup(timestamp, up_to, at, &chunks)
                 } else {
                     partition.log.offset_for_timestamp(timestamp, up_to)
                 };
@@ -230,16 +261,28 @@ fn find_offset(
         return Err(ErrorCode::NotLeaderOrFollower);
     }
     let plain = |offset: Offset, leader_epoch| {
-        Found::Answer(Ok(Some(TimestampOffset { timestamp: -1, offset, leader_epoch })))
+        Found::Answer(Ok(Some(TimestampOffset {
+            timestamp: -1,
+            offset,
+            leader_epoch,
+        })))
     };
     let timestamp = match timestamp {
-        LATEST if high_watermark_may_be_low(partition) => return Err(ErrorCode::OffsetNotAvailable),
+        LATEST if high_watermark_may_be_low(partition) => {
+            return Err(ErrorCode::OffsetNotAvailable);
+        }
         LATEST => return Ok(plain(up_to, Some(partition.leader_epoch))),
         EARLIEST | EARLIEST_LOCAL => {
             let start = partition.log.log_start_offset();
             // The log knows an epoch only from its first record on.
-            let is_own = partition.leading().is_some_and(|leader| leader.epoch_start <= start);
-            let epoch = if is_own { Some(partition.leader_epoch) } else { partition.log.epoch_at(start) };
+            let is_own = partition
+                .leading()
+                .is_some_and(|leader| leader.epoch_start <= start);
+            let epoch = if is_own {
+                Some(partition.leader_epoch)
+            } else {
+                partition.log.epoch_at(start)
+            };
             return Ok(plain(start, epoch));
         }
         LATEST_TIERED | EARLIEST_PENDING_UPLOAD => return Ok(Found::Answer(Ok(None))),
@@ -297,7 +340,9 @@ pub(crate) fn offsets_for_leader_epoch(
 
 /// True while this leader's high watermark may be lower than its predecessor's was.
 fn high_watermark_may_be_low(partition: &Partition) -> bool {
-    partition.leading().is_some_and(|leader| leader.epoch_start > partition.high_watermark)
+    partition
+        .leading()
+        .is_some_and(|leader| leader.epoch_start > partition.high_watermark)
 }
 
 fn take_step(partition: &Partition, lookup: Lookup, step: TimestampLookup) -> Found {
@@ -309,7 +354,14 @@ fn take_step(partition: &Partition, lookup: Lookup, step: TimestampLookup) -> Fo
         TimestampLookup::NotFound => Found::Answer(Ok(None)),
         TimestampLookup::NeedsIo { op, at } => {
             let truncations = partition.log.truncations();
-            Found::NeedsStorage(op, Lookup { at, truncations, ..lookup })
+            Found::NeedsStorage(
+                op,
+                Lookup {
+                    at,
+                    truncations,
+                    ..lookup
+                },
+            )
         }
     }
 }

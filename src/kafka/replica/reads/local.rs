@@ -40,13 +40,24 @@ impl LocalReads {
         from: Offset,
         bytes_max: usize,
     ) -> Result<LocalRead, ErrorCode> {
-        let log = replicas.directory.log_id(tp).ok_or(ErrorCode::UnknownTopicOrPartition)?;
+        let log = replicas
+            .directory
+            .log_id(tp)
+            .ok_or(ErrorCode::UnknownTopicOrPartition)?;
         let partition = replicas.led_in(log, None)?;
-        match partition.log.read(from, partition.log.log_end_offset(), bytes_max, true) {
+        match partition
+            .log
+            .read(from, partition.log.log_end_offset(), bytes_max, true)
+        {
             ReadOutcome::Batches(bytes) => Ok(LocalRead::Batches(bytes)),
             ReadOutcome::OutOfRange => Err(ErrorCode::OffsetOutOfRange),
             ReadOutcome::NeedsIo(op) => {
-                let waiting = Waiting { log, from, bytes_max, truncations: partition.log.truncations() };
+                let waiting = Waiting {
+                    log,
+                    from,
+                    bytes_max,
+                    truncations: partition.log.truncations(),
+                };
                 self.next += 1;
                 let id = LocalReadId(self.next);
                 self.waiting.insert(id, waiting);
@@ -64,13 +75,22 @@ impl LocalReads {
         id: LocalReadId,
         result: IoResult,
     ) {
-        let Some(read) = self.waiting.remove(&id) else { return };
-        let partition = replicas.partitions.get(&read.log).filter(|partition| partition.leading().is_some());
+        let Some(read) = self.waiting.remove(&id) else {
+            return;
+        };
+        let partition = replicas
+            .partitions
+            .get(&read.log)
+            .filter(|partition| partition.leading().is_some());
         let found = match (partition, result) {
             (None, _) => Err(ErrorCode::NotLeaderOrFollower),
-            (Some(partition), IoResult::Read(chunks)) if partition.log.truncations() == read.truncations => {
+            (Some(partition), IoResult::Read(chunks))
+                if partition.log.truncations() == read.truncations =>
+            {
                 let end = partition.log.log_end_offset();
-                let found = partition.log.supply(&chunks, read.from, end, read.bytes_max, true);
+                let found = partition
+                    .log
+                    .supply(&chunks, read.from, end, read.bytes_max, true);
                 let found = found.map_err(|damaged| loss::hole(damaged, &chunks, end));
                 // If it waited, the coordinator might never load.
                 loss::served(replicas, turn, read.log, read.from, found, false)

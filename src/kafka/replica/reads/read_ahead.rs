@@ -63,10 +63,16 @@ impl ReadAhead {
         (from, bytes_max): (Offset, usize),
         waiter: (u64, usize),
     ) -> Ahead {
-        let fits = |stream: &Stream| stream.log == log && stream.next == from && stream.edition == edition;
+        let fits =
+            |stream: &Stream| stream.log == log && stream.next == from && stream.edition == edition;
         let free = |stream: &Stream| !stream.lent && stream.waiter.is_none();
-        let found = self.streams.iter().position(|stream| fits(stream) && free(stream));
-        let Some(mut stream) = found.and_then(|at| self.streams.remove(at)) else { return Ahead::Nothing };
+        let found = self
+            .streams
+            .iter()
+            .position(|stream| fits(stream) && free(stream));
+        let Some(mut stream) = found.and_then(|at| self.streams.remove(at)) else {
+            return Ahead::Nothing;
+        };
         if !stream.reading {
             return Ahead::Ready(stream.chunks);
         }
@@ -85,7 +91,9 @@ impl ReadAhead {
 
     /// The stream that lent its chunks to a fetch at `from`.
     fn lender(&mut self, log: LogId, from: Offset) -> Option<&mut Stream> {
-        self.streams.iter_mut().find(|stream| stream.lent && stream.log == log && stream.next == from)
+        self.streams
+            .iter_mut()
+            .find(|stream| stream.lent && stream.log == log && stream.next == from)
     }
 
     /// A fetch got the records from `from` to `next` out of `chunks`. Keeps the rest, and reads more if needed.
@@ -97,7 +105,9 @@ impl ReadAhead {
         mut chunks: Vec<Chunk>,
         bytes_max: usize,
     ) {
-        let Some(partition) = replicas.partitions.get(&log) else { return };
+        let Some(partition) = replicas.partitions.get(&log) else {
+            return;
+        };
         chunks = without_superseded(&partition.log, &chunks);
         chunks.retain(|chunk| end_of(chunk) > next);
         if let Some(stream) = self.lender(log, from) {
@@ -106,15 +116,30 @@ impl ReadAhead {
         }
         let end = chunks.last().map_or(next, end_of);
         let kept: usize = chunks.iter().map(|chunk| chunk.bytes.len()).sum();
-        let more = (kept < 2 * bytes_max).then(|| stored_from(&partition.log, end, bytes_max)).flatten();
+        let more = (kept < 2 * bytes_max)
+            .then(|| stored_from(&partition.log, end, bytes_max))
+            .flatten();
         if chunks.is_empty() && more.is_none() {
             return;
         }
         let edition = partition.log.edition();
         let id = self.next_id;
         self.next_id += 1;
-        let (reading, size) = (more.is_some(), kept + more.as_ref().map_or(0, |_| bytes_max));
-        self.add(Stream { id, log, edition, next, chunks, size, reading, lent: false, waiter: None });
+        let (reading, size) = (
+            more.is_some(),
+            kept + more.as_ref().map_or(0, |_| bytes_max),
+        );
+        self.add(Stream {
+            id,
+            log,
+            edition,
+            next,
+            chunks,
+            size,
+            reading,
+            lent: false,
+            waiter: None,
+        });
         if let Some(op) = more {
             replicas.ios.submit(turn, IoFor::ReadAhead(id), op);
         }
@@ -135,7 +160,12 @@ impl ReadAhead {
             (Some(waiter), result) => return Some((waiter, result)),
             (None, IoResult::Read(chunks)) => {
                 let size = chunks.iter().map(|chunk| chunk.bytes.len()).sum();
-                self.add(Stream { chunks, size, reading: false, ..stream });
+                self.add(Stream {
+                    chunks,
+                    size,
+                    reading: false,
+                    ..stream
+                });
             }
             // The read failed and nobody waits for it: the next fetch reads for itself, and gets the error.
             (None, _) => {}
@@ -160,7 +190,9 @@ impl ReadAhead {
 /// The offset after a chunk's last record. For a damaged chunk it is the largest offset, so that the reader finds the
 /// damage and does not skip it.
 fn end_of(chunk: &Chunk) -> Offset {
-    let next = |found: Result<(BatchHeader, _), _>| found.map_or(Offset(i64::MAX), |(h, _)| h.next_offset());
+    let next = |found: Result<(BatchHeader, _), _>| {
+        found.map_or(Offset(i64::MAX), |(h, _)| h.next_offset())
+    };
     stored_batches(chunk, false).last().map_or(chunk.base, next)
 }
 

@@ -137,10 +137,17 @@ impl FetchSessions {
         if epoch == 0 || epoch == -1 {
             self.close(id);
             named.iter_mut().for_each(resolve);
-            let session = if epoch == 0 { SessionUse::Opens } else { SessionUse::None };
+            let session = if epoch == 0 {
+                SessionUse::Opens
+            } else {
+                SessionUse::None
+            };
             return Ok((session, named));
         }
-        let session = self.sessions.get_mut(&id).ok_or(ErrorCode::FetchSessionIdNotFound)?;
+        let session = self
+            .sessions
+            .get_mut(&id)
+            .ok_or(ErrorCode::FetchSessionIdNotFound)?;
         if session.epoch != epoch {
             return Err(ErrorCode::InvalidFetchSessionEpoch);
         }
@@ -182,8 +189,16 @@ impl FetchSessions {
     }
 
     /// The partitions that a fetch has to read now. `None` unless it is the latest of its session.
-    pub(crate) fn busy(&mut self, replicas: &Replicas, used: SessionUse) -> Option<Vec<FetchEntry>> {
-        let Session { partitions, requester, .. } = self.latest(used)?;
+    pub(crate) fn busy(
+        &mut self,
+        replicas: &Replicas,
+        used: SessionUse,
+    ) -> Option<Vec<FetchEntry>> {
+        let Session {
+            partitions,
+            requester,
+            ..
+        } = self.latest(used)?;
         let mut entries = Vec::new();
         partitions.retain_busy(&mut |_, entry| {
             let is_busy = !is_idle(replicas, entry, *requester);
@@ -197,8 +212,12 @@ impl FetchSessions {
 
     /// How long a higher high watermark may wait for other news in a follower's fetch.
     pub(crate) fn delay(&self, used: SessionUse) -> Duration {
-        let SessionUse::Continues { id, .. } = used else { return HIGH_WATERMARK_DELAY };
-        self.sessions.get(&id).map_or(HIGH_WATERMARK_DELAY, Session::delay)
+        let SessionUse::Continues { id, .. } = used else {
+            return HIGH_WATERMARK_DELAY;
+        };
+        self.sessions
+            .get(&id)
+            .map_or(HIGH_WATERMARK_DELAY, Session::delay)
     }
 
     /// Notes that a fetch waits.
@@ -209,8 +228,12 @@ impl FetchSessions {
     }
 
     fn latest(&mut self, used: SessionUse) -> Option<&mut Session> {
-        let SessionUse::Continues { id, round } = used else { return None };
-        self.sessions.get_mut(&id).filter(|session| session.round == round)
+        let SessionUse::Continues { id, round } = used else {
+            return None;
+        };
+        self.sessions
+            .get_mut(&id)
+            .filter(|session| session.round == round)
     }
 
     /// A partition may have changed, or is gone. `tell` gets the fetches that have waited, and have news of it.
@@ -224,8 +247,12 @@ impl FetchSessions {
             if of != log {
                 break;
             }
-            let Some(session) = self.sessions.get_mut(&id) else { continue };
-            let Some(Cached { entry, is_busy, .. }) = session.partitions.get(slot) else { continue };
+            let Some(session) = self.sessions.get_mut(&id) else {
+                continue;
+            };
+            let Some(Cached { entry, is_busy, .. }) = session.partitions.get(slot) else {
+                continue;
+            };
             if *is_busy && session.parked.is_none() {
                 continue;
             }
@@ -234,7 +261,8 @@ impl FetchSessions {
                 Some(partition) if entry.is_idle(partition, requester) => continue,
                 Some(partition) if !entry.has_news(partition, requester.reader()) => {
                     let is_behind = partition.high_watermark.0 > entry.told.high_watermark;
-                    (is_behind && requester.follower.is_some()).then(|| News::Within(session.delay()))
+                    (is_behind && requester.follower.is_some())
+                        .then(|| News::Within(session.delay()))
                 }
                 _ => Some(News::Now),
             };
@@ -247,11 +275,19 @@ impl FetchSessions {
 
     /// A partition that counts as idle although it has changed, which is a bug.
     pub(crate) fn overlooked(&self, replicas: &Replicas) -> Option<LogId> {
-        self.sessions.values().find_map(|Session { partitions, requester, .. }| {
-            let idle = partitions.iter().filter(|cached| !cached.is_busy);
-            let changed = idle.filter(|cached| !is_idle(replicas, &cached.entry, *requester));
-            changed.filter_map(|cached| cached.entry.log.ok()).find(|log| !replicas.touched.contains(log))
-        })
+        self.sessions.values().find_map(
+            |Session {
+                 partitions,
+                 requester,
+                 ..
+             }| {
+                let idle = partitions.iter().filter(|cached| !cached.is_busy);
+                let changed = idle.filter(|cached| !is_idle(replicas, &cached.entry, *requester));
+                changed
+                    .filter_map(|cached| cached.entry.log.ok())
+                    .find(|log| !replicas.touched.contains(log))
+            },
+        )
     }
 
     /// Opens a session for a fetch whose response has `data`. `None` if there is no slot.
@@ -302,16 +338,27 @@ impl FetchSessions {
         entry: &FetchEntry,
         data: &PartitionData,
     ) -> bool {
-        let Some(session) = self.sessions.get_mut(&id) else { return entry.told.is_news(data) };
+        let Some(session) = self.sessions.get_mut(&id) else {
+            return entry.told.is_news(data);
+        };
         let partitions = &mut session.partitions;
-        let Some(slot) = partitions.slot_of(&entry.name()) else { return entry.told.is_news(data) };
+        let Some(slot) = partitions.slot_of(&entry.name()) else {
+            return entry.told.is_news(data);
+        };
         // If a later fetch has named or removed the partition, the state at the time of this fetch counts.
-        let Some(cached) = partitions.get_mut(slot).filter(|cached| cached.round <= round) else {
+        let Some(cached) = partitions
+            .get_mut(slot)
+            .filter(|cached| cached.round <= round)
+        else {
             return entry.told.is_news(data);
         };
         let news = cached.entry.told.is_news(data);
         cached.entry.told = Told::by(data);
-        if data.records.as_ref().is_some_and(|records| !records.is_empty()) {
+        if data
+            .records
+            .as_ref()
+            .is_some_and(|records| !records.is_empty())
+        {
             partitions.move_to_back(slot);
         }
         // The response may be older than what a later fetch has found.
@@ -320,8 +367,13 @@ impl FetchSessions {
     }
 
     fn close(&mut self, id: SessionId) {
-        let Some(session) = self.sessions.remove(&id) else { return };
-        session.partitions.iter().for_each(|cached| unwatch(&mut self.by_log, id, cached.entry.log));
+        let Some(session) = self.sessions.remove(&id) else {
+            return;
+        };
+        session
+            .partitions
+            .iter()
+            .for_each(|cached| unwatch(&mut self.by_log, id, cached.entry.log));
         self.by_use.remove(&(session.last_used, id));
         let importance = (session.privileged, session.size, id);
         self.evictable.remove(&importance);
@@ -329,7 +381,9 @@ impl FetchSessions {
     }
 
     fn touch(&mut self, now: Instant, id: SessionId) {
-        let Some(session) = self.sessions.get_mut(&id) else { return };
+        let Some(session) = self.sessions.get_mut(&id) else {
+            return;
+        };
         self.by_use.remove(&(session.last_used, id));
         session.last_used = now;
         self.by_use.insert((now, id));
@@ -355,7 +409,11 @@ impl FetchSessions {
             self.close(id);
             return true;
         }
-        let evictable = if privileged { &self.evictable_by_privileged } else { &self.evictable };
+        let evictable = if privileged {
+            &self.evictable_by_privileged
+        } else {
+            &self.evictable
+        };
         match evictable.first().copied() {
             Some(least) if least <= (privileged, size, SessionId(0)) => {
                 self.close(least.2);
@@ -373,7 +431,8 @@ impl FetchSessions {
 
 impl Session {
     fn delay(&self) -> Duration {
-        HIGH_WATERMARK_DELAY.saturating_mul(1 + (self.partitions.len() / PARTITIONS_EACH_DELAY) as u32)
+        HIGH_WATERMARK_DELAY
+            .saturating_mul(1 + (self.partitions.len() / PARTITIONS_EACH_DELAY) as u32)
     }
 }
 

@@ -68,8 +68,11 @@ impl SessionPartitions {
             cached.entry.log = old.log;
             // After a change of the leader epoch the fetcher may have lost what it knew.
             let same = old.leader_epoch == cached.entry.leader_epoch;
-            (cached.entry.told, cached.round) =
-                if same { (old.told, cached.round) } else { (Told::NOTHING, round) };
+            (cached.entry.told, cached.round) = if same {
+                (old.told, cached.round)
+            } else {
+                (Told::NOTHING, round)
+            };
             self.wake(slot);
             return slot;
         }
@@ -78,7 +81,12 @@ impl SessionPartitions {
             Slot(self.slots.len() - 1)
         });
         self.last_place += 1;
-        self.slots[slot.0] = Some(Cached { entry, round, is_busy: false, place: self.last_place });
+        self.slots[slot.0] = Some(Cached {
+            entry,
+            round,
+            is_busy: false,
+            place: self.last_place,
+        });
         self.by_name.insert(name, slot);
         self.wake(slot);
         slot
@@ -119,7 +127,9 @@ impl SessionPartitions {
     /// Visits the busy partitions in order. Those for which `keep` is false become idle.
     pub(crate) fn retain_busy(&mut self, keep: &mut dyn FnMut(Slot, &mut FetchEntry) -> bool) {
         self.busy.retain(|_, slot| {
-            let Some(cached) = &mut self.slots[slot.0] else { return false };
+            let Some(cached) = &mut self.slots[slot.0] else {
+                return false;
+            };
             cached.is_busy = keep(*slot, &mut cached.entry);
             cached.is_busy
         });

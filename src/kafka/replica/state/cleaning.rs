@@ -14,7 +14,10 @@ const KEYS_BYTES_MAX: i64 = 64 << 20;
 
 /// The most bytes of keys that a cleaning holds.
 pub(crate) fn keys_budget(config: &BrokerConfig) -> usize {
-    config.log_cleaner_dedupe_buffer_size().min(KEYS_BYTES_MAX).unsigned_abs() as usize
+    config
+        .log_cleaner_dedupe_buffer_size()
+        .min(KEYS_BYTES_MAX)
+        .unsigned_abs() as usize
 }
 
 /// The cleaning of a log, from its start until the event about its end; `None` otherwise.
@@ -50,7 +53,10 @@ impl Cleaning {
 
     /// Follows a cleaning that was begun for lack of space, however clean the log is.
     pub(crate) fn follow(&mut self, log: &PartitionLog) {
-        let dirt = Dirt { permille: 1000, overdue: true };
+        let dirt = Dirt {
+            permille: 1000,
+            overdue: true,
+        };
         self.0 = log.is_cleaning().then_some(UnderWay { dirt, told: None });
     }
 
@@ -62,8 +68,13 @@ impl Cleaning {
         config: &TopicConfig,
         fx: &mut Effects,
     ) {
-        let Some(UnderWay { mut dirt, .. }) = self.0 else { return };
-        dirt.overdue &= log.config().compaction.is_some_and(|rules| rules.max_lag.is_some());
+        let Some(UnderWay { mut dirt, .. }) = self.0 else {
+            return;
+        };
+        dirt.overdue &= log
+            .config()
+            .compaction
+            .is_some_and(|rules| rules.max_lag.is_some());
         if log.config().compaction.is_none() || !is_worth(dirt, config) {
             log.abort_cleaning();
             self.tell(tp, log, fx);
@@ -71,20 +82,39 @@ impl Cleaning {
     }
 
     /// Emits an event if the cleaning has advanced. True when it has ended.
-    pub(crate) fn tell(&mut self, tp: &TopicPartition, log: &mut PartitionLog, fx: &mut Effects) -> bool {
-        let Some(cleaning) = &mut self.0 else { return false };
+    pub(crate) fn tell(
+        &mut self,
+        tp: &TopicPartition,
+        log: &mut PartitionLog,
+        fx: &mut Effects,
+    ) -> bool {
+        let Some(cleaning) = &mut self.0 else {
+            return false;
+        };
         let TopicPartition { topic, partition } = tp.clone();
         if let Some(progress) = log.cleaning_progress() {
-            if cleaning.told.is_none_or(|told| progress.permille >= told + TOLD_EACH) {
+            if cleaning
+                .told
+                .is_none_or(|told| progress.permille >= told + TOLD_EACH)
+            {
                 cleaning.told = Some(progress.permille);
                 let (permille, to) = (progress.permille, progress.to);
-                fx.event(ClusterEvent::LogCompacting { topic, partition, permille, to });
+                fx.event(ClusterEvent::LogCompacting {
+                    topic,
+                    partition,
+                    permille,
+                    to,
+                });
             }
             return false;
         }
         self.0 = None;
         let Some(cleaned) = log.take_cleaned() else {
-            fx.event(ClusterEvent::LogCompactionStopped { topic, partition, to: log.first_dirty() });
+            fx.event(ClusterEvent::LogCompactionStopped {
+                topic,
+                partition,
+                to: log.first_dirty(),
+            });
             return false;
         };
         fx.event(ClusterEvent::LogCompacted {

@@ -47,7 +47,11 @@ impl Directory {
             partition_epoch: spec.partition_epoch,
         };
         let id = spec.log_id();
-        if self.partitions.get(&id).is_none_or(|old| old.partition_epoch <= known.partition_epoch) {
+        if self
+            .partitions
+            .get(&id)
+            .is_none_or(|old| old.partition_epoch <= known.partition_epoch)
+        {
             self.partitions.insert(id, known);
         }
         self.topics.insert(spec.tp.topic.clone(), spec.topic_id);
@@ -55,7 +59,9 @@ impl Directory {
 
     /// The partition was deleted.
     pub(crate) fn forget(&mut self, log: LogId) {
-        let Some(Known { tp, .. }) = self.partitions.remove(&log) else { return };
+        let Some(Known { tp, .. }) = self.partitions.remove(&log) else {
+            return;
+        };
         // A later topic may have the same name.
         if self.topics.get(&tp.topic) == Some(&log.topic_id) && !self.has_topic(log.topic_id) {
             self.topics.remove(&tp.topic);
@@ -64,12 +70,23 @@ impl Directory {
 
     /// Replaces the set of live brokers.
     pub(crate) fn set_live(&mut self, brokers: Vec<LiveBroker>) {
-        self.live = Some(brokers.into_iter().map(|broker| (broker.id, broker)).collect());
+        self.live = Some(
+            brokers
+                .into_iter()
+                .map(|broker| (broker.id, broker))
+                .collect(),
+        );
     }
 
     fn has_topic(&self, topic_id: TopicId) -> bool {
-        let first = LogId { topic_id, partition: PartitionIndex(i32::MIN) };
-        self.partitions.range(first..).next().is_some_and(|(log, _)| log.topic_id == topic_id)
+        let first = LogId {
+            topic_id,
+            partition: PartitionIndex(i32::MIN),
+        };
+        self.partitions
+            .range(first..)
+            .next()
+            .is_some_and(|(log, _)| log.topic_id == topic_id)
     }
 
     /// The partition that a request names by topic id or by topic name.
@@ -87,7 +104,10 @@ impl Directory {
             let topic_id = self.topics.get(&TopicName::from(name.as_str())).copied();
             topic_id.ok_or(ErrorCode::UnknownTopicOrPartition)?
         };
-        let log = LogId { topic_id, partition };
+        let log = LogId {
+            topic_id,
+            partition,
+        };
         match self.partitions.get(&log) {
             Some(known) => Ok((log, known)),
             None if by_id && !self.has_topic(topic_id) => Err(ErrorCode::UnknownTopicId),
@@ -96,14 +116,22 @@ impl Directory {
     }
 
     /// The partition that a request names by its topic's name.
-    pub(crate) fn named(&self, topic: &messages::TopicName, partition: i32) -> Result<LogId, ErrorCode> {
-        self.resolve(false, topic, Uuid::nil(), partition).map(|(log, _)| log)
+    pub(crate) fn named(
+        &self,
+        topic: &messages::TopicName,
+        partition: i32,
+    ) -> Result<LogId, ErrorCode> {
+        self.resolve(false, topic, Uuid::nil(), partition)
+            .map(|(log, _)| log)
     }
 
     /// A partition's log.
     pub(crate) fn log_id(&self, tp: &TopicPartition) -> Option<LogId> {
         let topic_id = *self.topics.get(&tp.topic)?;
-        Some(LogId { topic_id, partition: tp.partition })
+        Some(LogId {
+            topic_id,
+            partition: tp.partition,
+        })
     }
 
     /// The name of a partition's topic.
@@ -123,19 +151,27 @@ impl Directory {
 
     /// True if the broker is alive, or if the live brokers are not known yet.
     pub(crate) fn is_alive(&self, broker: BrokerId) -> bool {
-        self.live.as_ref().is_none_or(|live| live.contains_key(&broker))
+        self.live
+            .as_ref()
+            .is_none_or(|live| live.contains_key(&broker))
     }
 
     /// True if `epoch` is from before the broker's current registration.
     pub(crate) fn is_stale(&self, broker: BrokerId, epoch: Option<BrokerEpoch>) -> bool {
-        self.endpoint(broker).zip(epoch).is_some_and(|(live, epoch)| epoch < live.epoch)
+        self.endpoint(broker)
+            .zip(epoch)
+            .is_some_and(|(live, epoch)| epoch < live.epoch)
     }
 
     /// True when the broker may join an ISR (KIP-841, KIP-903).
     pub(crate) fn is_eligible(&self, broker: BrokerId, epoch: Option<BrokerEpoch>) -> bool {
-        let live = self.live.as_ref().filter(|_| !mutated(Mutation::AcceptIneligibleReplica));
+        let live = self
+            .live
+            .as_ref()
+            .filter(|_| !mutated(Mutation::AcceptIneligibleReplica));
         let Some(live) = live else { return true };
-        live.get(&broker).is_some_and(|live| epoch.is_none_or(|epoch| epoch == live.epoch))
+        live.get(&broker)
+            .is_some_and(|live| epoch.is_none_or(|epoch| epoch == live.epoch))
     }
 }
 

@@ -3,7 +3,9 @@
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, PartitionEpoch, PartitionIndex, TopicId};
+use tabmq_base::types::{
+    BrokerEpoch, BrokerId, LeaderEpoch, LogId, PartitionEpoch, PartitionIndex, TopicId,
+};
 use tabmq_effects::{Asker, Lane, PeerResult, RequestId, Turn};
 use tabmq_protocol::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use tabmq_protocol::messages::{self, AlterPartitionRequest};
@@ -25,7 +27,11 @@ pub(crate) struct IsrProposal {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum IsrDecision {
     /// The partition has the proposed ISR.
-    Committed { leader_epoch: LeaderEpoch, partition_epoch: PartitionEpoch, isr: Vec<BrokerId> },
+    Committed {
+        leader_epoch: LeaderEpoch,
+        partition_epoch: PartitionEpoch,
+        isr: Vec<BrokerId>,
+    },
     /// The proposal has no effect. The same ISR may be proposed again later.
     Rejected,
     /// The partition has changed since the proposal; the metadata log will say how.
@@ -83,13 +89,20 @@ impl IsrChanges {
         self.retry_at = None;
         let proposals = std::mem::take(&mut self.waiting);
         let body = request(node_id, epoch, &proposals);
-        let id = turn.fx.request(Asker::Leaders, controller, Lane::Control, body.into(), timeout);
+        let id = turn.fx.request(
+            Asker::Leaders,
+            controller,
+            Lane::Control,
+            body.into(),
+            timeout,
+        );
         self.in_flight = Some((id, proposals));
     }
 
     /// When `send` may have something to do.
     pub(crate) fn next_deadline(&self) -> Option<Instant> {
-        self.retry_at.filter(|_| !self.waiting.is_empty() && self.in_flight.is_none())
+        self.retry_at
+            .filter(|_| !self.waiting.is_empty() && self.in_flight.is_none())
     }
 
     /// Takes the controller's answer. Proposals without a decision wait to be sent again.
@@ -100,7 +113,8 @@ impl IsrChanges {
         result: &PeerResult,
     ) -> Vec<(LogId, IsrProposal, IsrDecision)> {
         let mut decisions = Vec::new();
-        let Some((_, mut proposals)) = self.in_flight.take_if(|(in_flight, _)| *in_flight == id) else {
+        let Some((_, mut proposals)) = self.in_flight.take_if(|(in_flight, _)| *in_flight == id)
+        else {
             return decisions;
         };
         if let Ok(Response::AlterPartition(response)) = result
@@ -112,7 +126,9 @@ impl IsrChanges {
                         topic_id: TopicId(topic.topic_id),
                         partition: PartitionIndex(partition.partition_index),
                     };
-                    let Some(proposal) = proposals.remove(&log) else { continue };
+                    let Some(proposal) = proposals.remove(&log) else {
+                        continue;
+                    };
                     match decision(partition) {
                         Some(decision) => decisions.push((log, proposal, decision)),
                         None => drop(proposals.insert(log, proposal)),
@@ -152,7 +168,11 @@ fn request(
     }
     let topics = topics
         .into_iter()
-        .map(|(id, partitions)| TopicData::default().with_topic_id(id.0).with_partitions(partitions))
+        .map(|(id, partitions)| {
+            TopicData::default()
+                .with_topic_id(id.0)
+                .with_partitions(partitions)
+        })
         .collect();
     AlterPartitionRequest::default()
         .with_broker_id(messages::BrokerId(node_id.0))
@@ -167,7 +187,9 @@ fn decision(partition: &messages::alter_partition_response::PartitionData) -> Op
             partition_epoch: PartitionEpoch(partition.partition_epoch),
             isr: partition.isr.iter().map(|id| BrokerId(id.0)).collect(),
         }),
-        Some(ErrorCode::OperationNotAttempted | ErrorCode::IneligibleReplica) => Some(IsrDecision::Rejected),
+        Some(ErrorCode::OperationNotAttempted | ErrorCode::IneligibleReplica) => {
+            Some(IsrDecision::Rejected)
+        }
         Some(
             ErrorCode::UnknownTopicOrPartition
             | ErrorCode::UnknownTopicId

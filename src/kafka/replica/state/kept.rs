@@ -27,19 +27,33 @@ pub(crate) struct KeptBatches(SortedMap<Offset, (Option<LeaderEpoch>, Bytes)>);
 impl KeptBatches {
     /// What a storage's small values hold for each log.
     pub(crate) fn of_logs(meta: &SortedMap<String, Bytes>) -> SortedMap<LogId, KeptBatches> {
-        let read =
-            |key: &str, value| Some((key.strip_prefix(KEY_PREFIX)?.parse().ok()?, Self::decode(value)?));
-        meta.iter().filter_map(|(key, value)| read(key, value)).collect()
+        let read = |key: &str, value| {
+            Some((
+                key.strip_prefix(KEY_PREFIX)?.parse().ok()?,
+                Self::decode(value)?,
+            ))
+        };
+        meta.iter()
+            .filter_map(|(key, value)| read(key, value))
+            .collect()
     }
 
     fn decode(value: &Bytes) -> Option<KeptBatches> {
-        let (mut runs, _) =
-            value.split_last_chunk().filter(|(runs, sum)| crc32c(runs).to_be_bytes() == **sum)?;
+        let (mut runs, _) = value
+            .split_last_chunk()
+            .filter(|(runs, sum)| crc32c(runs).to_be_bytes() == **sum)?;
         let mut kept = KeptBatches::default();
         while !runs.is_empty() {
-            let (at, epoch, size) =
-                (runs.try_get_i64().ok()?, runs.try_get_i32().ok()?, runs.try_get_u32().ok()?);
-            kept.insert(Offset(at), epoch_of(epoch), value.slice_ref(runs.split_off(..size as usize)?));
+            let (at, epoch, size) = (
+                runs.try_get_i64().ok()?,
+                runs.try_get_i32().ok()?,
+                runs.try_get_u32().ok()?,
+            );
+            kept.insert(
+                Offset(at),
+                epoch_of(epoch),
+                value.slice_ref(runs.split_off(..size as usize)?),
+            );
         }
         Some(kept)
     }
@@ -56,10 +70,19 @@ impl KeptBatches {
         if !value.is_empty() {
             value.put_u32(crc32c(&value));
         }
-        IoOp::WriteMeta { key: format!("{KEY_PREFIX}{log}"), value: value.into(), flush: true }
+        IoOp::WriteMeta {
+            key: format!("{KEY_PREFIX}{log}"),
+            value: value.into(),
+            flush: true,
+        }
     }
 
-    pub(crate) fn insert(&mut self, at: Offset, previous_epoch: Option<LeaderEpoch>, batches: Bytes) {
+    pub(crate) fn insert(
+        &mut self,
+        at: Offset,
+        previous_epoch: Option<LeaderEpoch>,
+        batches: Bytes,
+    ) {
         self.0.insert(at, (previous_epoch, batches));
     }
 

@@ -40,7 +40,11 @@ pub(crate) struct LostEnd {
 impl KnownDamage {
     /// The damage of a log that was just opened, as far as other replicas can repair it. `high_watermark`: the
     /// checkpointed one.
-    pub(crate) fn at_opening(log: &mut PartitionLog, high_watermark: Offset, replicas: usize) -> KnownDamage {
+    pub(crate) fn at_opening(
+        log: &mut PartitionLog,
+        high_watermark: Offset,
+        replicas: usize,
+    ) -> KnownDamage {
         if replicas == 1 {
             return KnownDamage::default();
         }
@@ -51,15 +55,28 @@ impl KnownDamage {
         }
         let has_lost_end = log.log_end_offset() < end.max(high_watermark);
         // A power cut hits all replicas, and their last checkpoints may be older than what it takes.
-        let stored = if log.had_short_files() { end.max(high_watermark) } else { high_watermark };
-        let lost_end = has_lost_end.then_some(LostEnd { stored, committed: high_watermark });
-        KnownDamage { first_offset: log.damaged_from(), has_lost_end, lost_end, ..KnownDamage::default() }
+        let stored = if log.had_short_files() {
+            end.max(high_watermark)
+        } else {
+            high_watermark
+        };
+        let lost_end = has_lost_end.then_some(LostEnd {
+            stored,
+            committed: high_watermark,
+        });
+        KnownDamage {
+            first_offset: log.damaged_from(),
+            has_lost_end,
+            lost_end,
+            ..KnownDamage::default()
+        }
     }
 
     /// Takes the replica's new role.
     pub(crate) fn assigned(&mut self, follows: bool, is_in_sync: bool) {
         // A member of the ISR must keep every record that it has.
-        self.awaits_repair = follows && !is_in_sync && self.first_offset.is_some() && !self.is_shared;
+        self.awaits_repair =
+            follows && !is_in_sync && self.first_offset.is_some() && !self.is_shared;
         self.has_lost_end &= !is_in_sync;
         self.lost_end.take_if(|_| follows && is_in_sync);
     }

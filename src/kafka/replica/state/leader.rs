@@ -45,12 +45,16 @@ pub(crate) struct FollowerProgress {
 impl FollowerProgress {
     /// True if it has all of the leader's records, or had them within the last `lag_max`.
     pub(crate) fn is_caught_up(&self, now: Instant, leader_end: Offset, lag_max: Duration) -> bool {
-        self.log_end == Some(leader_end) || self.last_caught_up.is_some_and(|at| now.since(at) <= lag_max)
+        self.log_end == Some(leader_end)
+            || self
+                .last_caught_up
+                .is_some_and(|at| now.since(at) <= lag_max)
     }
 
     /// True if it has not fetched for longer than `lag_max`.
     pub(crate) fn is_silent(&self, now: Instant, lag_max: Duration) -> bool {
-        self.last_fetch.is_none_or(|(at, _)| now.since(at) > lag_max)
+        self.last_fetch
+            .is_none_or(|(at, _)| now.since(at) > lag_max)
     }
 }
 
@@ -71,8 +75,12 @@ impl Leader {
         followers: impl Iterator<Item = BrokerId>,
         isr: &[BrokerId],
     ) -> Self {
-        let mut leader =
-            Self { epoch_start, pending_isr: None, followers: SortedMap::new(), ahead: SortedMap::new() };
+        let mut leader = Self {
+            epoch_start,
+            pending_isr: None,
+            followers: SortedMap::new(),
+            ahead: SortedMap::new(),
+        };
         leader.assign(now, followers, isr);
         leader
     }
@@ -119,7 +127,9 @@ impl Leader {
 
     /// Notes a fetch at an offset within the log. `leader_end`: the leader's log end offset.
     pub(crate) fn fetched(&mut self, now: Instant, fetch: FollowerFetch, leader_end: Offset) {
-        let Some(follower) = self.followers.get_mut(&fetch.follower) else { return };
+        let Some(follower) = self.followers.get_mut(&fetch.follower) else {
+            return;
+        };
         if fetch.offset >= leader_end {
             follower.last_caught_up = Some(now);
         } else if let Some((at, end)) = follower.last_fetch
@@ -149,7 +159,9 @@ impl Leader {
         leader_end: Offset,
     ) {
         for (id, follower) in &mut self.followers {
-            if follower.last_fetch.is_some_and(|(_, end)| follower.log_end == Some(end))
+            if follower
+                .last_fetch
+                .is_some_and(|(_, end)| follower.log_end == Some(end))
                 && isr.contains(id)
                 && let Some(&at) = fetched_at.get(id)
             {
@@ -199,11 +211,21 @@ mod tests {
     const LAG_MAX: Duration = Duration::from_millis(100);
 
     fn leader() -> Leader {
-        Leader::new(Instant(0), Offset(0), [BrokerId(2)].into_iter(), &[BrokerId(1), BrokerId(2)])
+        Leader::new(
+            Instant(0),
+            Offset(0),
+            [BrokerId(2)].into_iter(),
+            &[BrokerId(1), BrokerId(2)],
+        )
     }
 
     fn fetch(offset: i64) -> FollowerFetch {
-        FollowerFetch { follower: BrokerId(2), broker_epoch: None, offset: Offset(offset), log_start: None }
+        FollowerFetch {
+            follower: BrokerId(2),
+            broker_epoch: None,
+            offset: Offset(offset),
+            log_start: None,
+        }
     }
 
     #[test]

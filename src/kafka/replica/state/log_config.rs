@@ -27,7 +27,11 @@ pub(crate) fn log_config(spec: &PartitionSpec) -> LogConfig {
         segment_ms,
         compaction,
         flush: topic.flush,
-        claim: if is_internal(&spec.tp.topic) { Claim::Half } else { Claim::None },
+        claim: if is_internal(&spec.tp.topic) {
+            Claim::Half
+        } else {
+            Claim::None
+        },
         tail_bytes: CACHE_BYTES,
         max_message_bytes: topic.max_message_bytes,
         log_append_time: topic.log_append_time,

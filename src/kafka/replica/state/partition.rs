@@ -10,7 +10,9 @@ use tabmq_base::config::TopicConfig;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, TopicPartition};
+use tabmq_base::types::{
+    BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, TopicPartition,
+};
 use tabmq_effects::Effects;
 use tabmq_log::io::Claim;
 use tabmq_log::{AppendError, AppendInfo, NewRecords, PartitionLog, keep_tombstones};
@@ -123,7 +125,12 @@ impl Partition {
     }
 
     /// Takes the role in `spec`. The caller has checked that `spec` is not older than the current state.
-    pub(crate) fn apply(&mut self, now: Instant, node_id: BrokerId, spec: &PartitionSpec) -> RoleTransition {
+    pub(crate) fn apply(
+        &mut self,
+        now: Instant,
+        node_id: BrokerId,
+        spec: &PartitionSpec,
+    ) -> RoleTransition {
         let fresh = self.replicas.is_empty();
         let new_epoch = fresh || spec.leader_epoch > self.leader_epoch;
         let changed = new_epoch || spec.leader != self.leader;
@@ -142,13 +149,17 @@ impl Partition {
         self.leader = spec.leader;
         self.leader_epoch = spec.leader_epoch;
         self.partition_epoch = spec.partition_epoch;
-        self.damage
-            .assigned(spec.leader.is_some_and(|leader| leader != node_id), self.isr.contains(&node_id));
+        self.damage.assigned(
+            spec.leader.is_some_and(|leader| leader != node_id),
+            self.isr.contains(&node_id),
+        );
         match spec.leader {
             // Stays offline until a new epoch.
             Some(leader)
-                if leader == node_id && self.damage.first_offset.is_some() && led.is_none() && !new_epoch => {
-            }
+                if leader == node_id
+                    && self.damage.first_offset.is_some()
+                    && led.is_none()
+                    && !new_epoch => {}
             Some(leader) if leader == node_id => self.lead(now, node_id, new_epoch, next),
             Some(_) => self.follow(),
             None => self.role = Role::Offline,
@@ -158,7 +169,9 @@ impl Partition {
             resigned: led.filter(|_| !leads || new_epoch),
             elected: leads && (led.is_none() || new_epoch),
             changed,
-            follows: spec.leader.filter(|_| matches!(self.role, Role::Follower { .. })),
+            follows: spec
+                .leader
+                .filter(|_| matches!(self.role, Role::Follower { .. })),
         }
     }
 
@@ -181,13 +194,16 @@ impl Partition {
             self.log.truncate_to(self.high_watermark);
         }
         if !matches!(self.role, Role::Follower { .. }) {
-            self.role = Role::Follower { leader_high_watermark: self.high_watermark };
+            self.role = Role::Follower {
+                leader_high_watermark: self.high_watermark,
+            };
         }
     }
 
     /// Aborts the cleaning if the topic's configs don't call for it.
     pub(crate) fn reconsider_cleaning(&mut self, fx: &mut Effects) {
-        self.cleaning.reconsider(&self.tp, &mut self.log, &self.config, fx);
+        self.cleaning
+            .reconsider(&self.tp, &mut self.log, &self.config, fx);
     }
 
     /// Call this when a cleaning has begun. A replica that is out of sync may have a record, but not yet its tombstone. If that
@@ -224,7 +240,13 @@ impl Partition {
 
     /// The leader epoch, the log start offset and the high watermark, if this broker leads.
     pub(crate) fn led(&self) -> Option<(LeaderEpoch, Offset, Offset)> {
-        self.leading().map(|_| (self.leader_epoch, self.log.log_start_offset(), self.high_watermark))
+        self.leading().map(|_| {
+            (
+                self.leader_epoch,
+                self.log.log_start_offset(),
+                self.high_watermark,
+            )
+        })
     }
 
     /// Where a consumer reads that asks for `offset`. It passes over what a reset has deleted, as over a gap that compaction
@@ -250,8 +272,13 @@ impl Partition {
             self.acks_told = None;
             return Concerns::All;
         }
-        let acks =
-            self.leading().map(|_| (self.leader_epoch, self.high_watermark, self.log.durable_end_offset()));
+        let acks = self.leading().map(|_| {
+            (
+                self.leader_epoch,
+                self.high_watermark,
+                self.log.durable_end_offset(),
+            )
+        });
         match self.acks_told.replace(acks) == Some(acks) {
             true if acks.is_none() => Concerns::Nothing,
             true => Concerns::Readers,
@@ -262,7 +289,12 @@ impl Partition {
     /// The event with the replica's offsets, if they have changed since the last call.
     pub(crate) fn progress_event(&mut self) -> Option<ClusterEvent> {
         let last_stable = self.log.last_stable_offset(self.high_watermark);
-        let now = (self.log.log_start_offset(), self.high_watermark, last_stable, self.log.log_end_offset());
+        let now = (
+            self.log.log_start_offset(),
+            self.high_watermark,
+            last_stable,
+            self.log.log_end_offset(),
+        );
         if self.progress_told == Some(now) {
             return None;
         }
@@ -283,7 +315,11 @@ impl Partition {
         let segments = self.log.segments();
         let (active, closed) = segments.split_last()?;
         // Rolling and truncation change the active segment; deletion and compaction change the size of the closed ones.
-        let now = (active.base, closed.len(), closed.iter().map(|segment| segment.facts.size_bytes).sum());
+        let now = (
+            active.base,
+            closed.len(),
+            closed.iter().map(|segment| segment.facts.size_bytes).sum(),
+        );
         if self.segments_told == Some(now) {
             return None;
         }
@@ -291,7 +327,10 @@ impl Partition {
         Some(ClusterEvent::LogSegments {
             topic: self.tp.topic.clone(),
             partition: self.tp.partition,
-            segments: segments.iter().map(|segment| (segment.base, segment.facts.size_bytes)).collect(),
+            segments: segments
+                .iter()
+                .map(|segment| (segment.base, segment.facts.size_bytes))
+                .collect(),
         })
     }
 
@@ -347,7 +386,11 @@ impl Partition {
         {
             return pending.contains(&id);
         }
-        self.isr.contains(&id) || leader.pending_isr.as_ref().is_some_and(|isr| isr.contains(&id))
+        self.isr.contains(&id)
+            || leader
+                .pending_isr
+                .as_ref()
+                .is_some_and(|isr| isr.contains(&id))
     }
 
     /// True if the partition takes no records while the storage is full.
@@ -362,14 +405,18 @@ impl Partition {
         records: NewRecords<'_>,
         acks_all: bool,
     ) -> Result<AppendInfo, AppendRefusal> {
-        let leader = self.leading().ok_or(AppendRefusal::Code(ErrorCode::NotLeaderOrFollower))?;
+        let leader = self
+            .leading()
+            .ok_or(AppendRefusal::Code(ErrorCode::NotLeaderOrFollower))?;
         if acks_all && self.is_under_min_isr() {
             return Err(AppendRefusal::Code(ErrorCode::NotEnoughReplicas));
         }
         if leader.followers_ahead() {
             return Err(AppendRefusal::Log(AppendError::StorageFailed));
         }
-        self.log.append_as_leader(records, self.leader_epoch, date).map_err(AppendRefusal::Log)
+        self.log
+            .append_as_leader(records, self.leader_epoch, date)
+            .map_err(AppendRefusal::Log)
     }
 
     /// The result of an append in `epoch` whose records end at `required` (exclusive); `None` while it is undecided. With
@@ -396,13 +443,19 @@ impl Partition {
         if self.high_watermark < required {
             return None;
         }
-        Some(if self.is_under_min_isr() { Err(ErrorCode::NotEnoughReplicasAfterAppend) } else { Ok(()) })
+        Some(if self.is_under_min_isr() {
+            Err(ErrorCode::NotEnoughReplicasAfterAppend)
+        } else {
+            Ok(())
+        })
     }
 
     /// The end of the largest epoch at or below `epoch`, with that epoch (KIP-101, KIP-279). An epoch that has begun
     /// but holds no record yet ends where the log ends.
     pub(crate) fn end_offset_for_epoch(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {
-        let Some(leader) = self.leading() else { return self.log.end_offset_for_epoch(epoch) };
+        let Some(leader) = self.leading() else {
+            return self.log.end_offset_for_epoch(epoch);
+        };
         if epoch == self.leader_epoch {
             return Some((epoch, self.log.log_end_offset()));
         }
@@ -432,7 +485,10 @@ impl Partition {
     pub(crate) fn waits_for_followers(&self) -> bool {
         let end = self.log.log_end_offset();
         self.leading().is_some_and(|leader| {
-            leader.followers_ahead() || leader.followers().any(|(_, follower)| follower.log_end != Some(end))
+            leader.followers_ahead()
+                || leader
+                    .followers()
+                    .any(|(_, follower)| follower.log_end != Some(end))
         })
     }
 
@@ -456,7 +512,9 @@ impl Partition {
         }
         let end = self.log.log_end_offset();
         let keeps_up = |id: &BrokerId| {
-            leader.follower(*id).is_none_or(|follower| follower.is_caught_up(now, end, lag_max))
+            leader
+                .follower(*id)
+                .is_none_or(|follower| follower.is_caught_up(now, end, lag_max))
         };
         let isr: Vec<BrokerId> = self.isr.iter().copied().filter(keeps_up).collect();
         (isr.len() < self.isr.len()).then_some(isr)
@@ -492,7 +550,9 @@ impl Partition {
                 }
                 reached
             }
-            Role::Follower { leader_high_watermark } => Some(durable_end.min(*leader_high_watermark)),
+            Role::Follower {
+                leader_high_watermark,
+            } => Some(durable_end.min(*leader_high_watermark)),
             Role::Offline => None,
         };
         let moved = reached.is_some_and(|reached| reached > self.high_watermark);
@@ -507,7 +567,10 @@ impl Partition {
     pub(crate) fn log_cut(&mut self) {
         let end = self.log.log_end_offset();
         self.acks_told = None;
-        self.high_watermark = self.high_watermark.min(end).max(self.log.log_start_offset());
+        self.high_watermark = self
+            .high_watermark
+            .min(end)
+            .max(self.log.log_start_offset());
         if let Role::Leader(leader) = &mut self.role {
             leader.cut_back(end);
         }

@@ -11,7 +11,13 @@ pub(crate) struct Partitions(SortedMap<LogId, Vec<Option<Box<Partition>>>>);
 
 /// The key of a log's topic, and its index there. A negative one is beyond the end of any list.
 fn place_of(log: &LogId) -> (LogId, usize) {
-    (LogId { partition: PartitionIndex(0), ..*log }, log.partition.0 as usize)
+    (
+        LogId {
+            partition: PartitionIndex(0),
+            ..*log
+        },
+        log.partition.0 as usize,
+    )
 }
 
 impl Partitions {
@@ -52,6 +58,9 @@ impl Partitions {
     }
 
     pub fn values_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
-        self.0.values_mut().flatten().filter_map(Option::as_deref_mut)
+        self.0
+            .values_mut()
+            .flatten()
+            .filter_map(Option::as_deref_mut)
     }
 }

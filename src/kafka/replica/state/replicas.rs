@@ -70,12 +70,16 @@ pub(crate) struct Ios {
 impl Ios {
     /// Submits an operation.
     pub(crate) fn submit(&mut self, turn: &mut Turn<'_>, io_for: IoFor, op: IoOp) {
-        self.under_way.insert(turn.fx.submit(StorageUser::Replicas, op), io_for);
+        self.under_way
+            .insert(turn.fx.submit(StorageUser::Replicas, op), io_for);
     }
 
     /// Submits the operations that a partition's log has queued.
     pub(crate) fn submit_log(&mut self, turn: &mut Turn<'_>, partition: &mut Partition) {
-        let io_for = IoFor::Log { log: partition.id, incarnation: partition.incarnation };
+        let io_for = IoFor::Log {
+            log: partition.id,
+            incarnation: partition.incarnation,
+        };
         for mut op in partition.log.take_io() {
             if self.journal_claims_reserve && is_journal(partition) {
                 op.claim_reserve();
@@ -86,7 +90,10 @@ impl Ios {
 
     /// As `submit_log`, but appends may use the storage's reserve.
     pub(crate) fn submit_tail(&mut self, turn: &mut Turn<'_>, partition: &mut Partition) {
-        let io_for = IoFor::Log { log: partition.id, incarnation: partition.incarnation };
+        let io_for = IoFor::Log {
+            log: partition.id,
+            incarnation: partition.incarnation,
+        };
         for mut op in partition.log.take_io() {
             if matches!(op, IoOp::Append { .. }) {
                 op.claim_reserve();
@@ -96,8 +103,16 @@ impl Ios {
     }
 
     /// Submits the operations that a log has queued.
-    pub(crate) fn submit_queued(&mut self, turn: &mut Turn<'_>, log: &mut PartitionLog, incarnation: u64) {
-        let io_for = IoFor::Log { log: log.id(), incarnation };
+    pub(crate) fn submit_queued(
+        &mut self,
+        turn: &mut Turn<'_>,
+        log: &mut PartitionLog,
+        incarnation: u64,
+    ) {
+        let io_for = IoFor::Log {
+            log: log.id(),
+            incarnation,
+        };
         for op in log.take_io() {
             self.submit(turn, io_for, op);
         }
@@ -169,8 +184,15 @@ impl Replicas {
     }
 
     /// A partition, if this broker leads it in `epoch` (KIP-320). `None` accepts any epoch.
-    pub(crate) fn led_in(&self, log: LogId, epoch: Option<LeaderEpoch>) -> Result<&Partition, ErrorCode> {
-        let partition = self.partitions.get(&log).ok_or(ErrorCode::NotLeaderOrFollower)?;
+    pub(crate) fn led_in(
+        &self,
+        log: LogId,
+        epoch: Option<LeaderEpoch>,
+    ) -> Result<&Partition, ErrorCode> {
+        let partition = self
+            .partitions
+            .get(&log)
+            .ok_or(ErrorCode::NotLeaderOrFollower)?;
         partition.leading_in(epoch)?;
         Ok(partition)
     }
@@ -181,13 +203,19 @@ impl Replicas {
 
     /// The partitions that this broker leads.
     pub(crate) fn led(&self) -> Vec<LogId> {
-        let leading = self.partitions.values().filter(|partition| partition.leading().is_some());
+        let leading = self
+            .partitions
+            .values()
+            .filter(|partition| partition.leading().is_some());
         leading.map(|partition| partition.id).collect()
     }
 
     /// Partitions led here with fewer in-sync replicas than `min.insync.replicas`.
     pub(crate) fn under_min_isr(&self) -> usize {
-        let led = self.partitions.values().filter(|partition| partition.leading().is_some());
+        let led = self
+            .partitions
+            .values()
+            .filter(|partition| partition.leading().is_some());
         led.filter(|partition| partition.is_under_min_isr()).count()
     }
 
@@ -197,16 +225,24 @@ impl Replicas {
     }
 
     /// Gives a replica the role and the configs in `spec`. `None` if a later state is known.
-    pub(crate) fn assign(&mut self, turn: &mut Turn<'_>, spec: &PartitionSpec) -> Option<RoleTransition> {
+    pub(crate) fn assign(
+        &mut self,
+        turn: &mut Turn<'_>,
+        spec: &PartitionSpec,
+    ) -> Option<RoleTransition> {
         let id = spec.log_id();
         let partition = self.partitions.get_mut(&id)?;
         partition.log.set_config(log_config(spec));
-        if spec.leader_epoch < partition.leader_epoch || spec.partition_epoch < partition.partition_epoch {
+        if spec.leader_epoch < partition.leader_epoch
+            || spec.partition_epoch < partition.partition_epoch
+        {
             partition.config = spec.config.clone();
             partition.reconsider_cleaning(turn.fx);
             return None;
         }
-        if spec.partition_epoch > partition.partition_epoch || spec.leader_epoch > partition.leader_epoch {
+        if spec.partition_epoch > partition.partition_epoch
+            || spec.leader_epoch > partition.leader_epoch
+        {
             self.isr_changes.withdraw(id);
         }
         let transition = partition.apply(turn.now, self.node_id, spec);
@@ -216,11 +252,15 @@ impl Replicas {
         }
         if is_internal(&spec.tp.topic) {
             let tp = || spec.tp.clone();
-            self.role_changes
-                .extend(transition.resigned.map(|epoch| RoleChange::Resigned { tp: tp(), epoch }));
+            self.role_changes.extend(
+                transition
+                    .resigned
+                    .map(|epoch| RoleChange::Resigned { tp: tp(), epoch }),
+            );
             if transition.elected {
                 let epoch = spec.leader_epoch;
-                self.role_changes.push(RoleChange::BecameLeader { tp: tp(), epoch });
+                self.role_changes
+                    .push(RoleChange::BecameLeader { tp: tp(), epoch });
             }
         }
         self.ios.submit_log(turn, partition);
@@ -242,10 +282,18 @@ impl Replicas {
     /// Raises a partition's high watermark, and emits an event with the replica's offsets. Returns the partition if its
     /// high watermark has moved.
     /// The offset is its previous high watermark.
-    pub(crate) fn advance(&mut self, turn: &mut Turn<'_>, log: LogId) -> Option<(&Partition, Offset)> {
+    pub(crate) fn advance(
+        &mut self,
+        turn: &mut Turn<'_>,
+        log: LogId,
+    ) -> Option<(&Partition, Offset)> {
         let partition = self.partitions.get_mut(&log)?;
         if let Role::Leader(leader) = &mut partition.role {
-            leader.count_skipped_fetches(&self.fetched_at, &partition.isr, partition.log.log_end_offset());
+            leader.count_skipped_fetches(
+                &self.fetched_at,
+                &partition.isr,
+                partition.log.log_end_offset(),
+            );
             self.to_check.insert(log);
         }
         let (directory, lag_max) = (&self.directory, self.config.replica_lag_time_max());

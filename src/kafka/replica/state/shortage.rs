@@ -58,8 +58,11 @@ impl Reclaim {
 
     /// A cleaning of this log has reached its end.
     pub(crate) fn cleaned(&mut self, log: LogId) {
-        if let Some(round) =
-            self.shortage.as_mut().filter(|it| it.log == log).and_then(|it| it.round.as_mut())
+        if let Some(round) = self
+            .shortage
+            .as_mut()
+            .filter(|it| it.log == log)
+            .and_then(|it| it.round.as_mut())
         {
             round.has_finished = true;
         }
@@ -83,21 +86,36 @@ impl Shortage {
         }
         // A cleaning applies only committed tombstones.
         let is_committed = partition.high_watermark == partition.log.log_end_offset();
-        let do_tombstones_wait =
-            bytes >= self.bytes_max && is_committed && self.last.is_none_or(|last| last.has_finished);
+        let do_tombstones_wait = bytes >= self.bytes_max
+            && is_committed
+            && self.last.is_none_or(|last| last.has_finished);
         if now < self.next_at && !do_tombstones_wait {
             return None;
         }
-        let Some(last) = self.last else { return Some(Reclaiming::Quick) };
+        let Some(last) = self.last else {
+            return Some(Reclaiming::Quick);
+        };
         let has_grown = partition.high_watermark != last.high_watermark;
         if last.how == Reclaiming::Quick {
             let is_enough = !last.has_finished || has_grown && bytes < last.bytes;
-            return Some(if is_enough { Reclaiming::Quick } else { Reclaiming::Thorough });
+            return Some(if is_enough {
+                Reclaiming::Quick
+            } else {
+                Reclaiming::Thorough
+            });
         }
         // The buffer may not have held all keys, and tombstones expire.
         let has_more = partition.log.first_dirty() > last.first_dirty
             || now.since(self.next_at)
-                > if last.has_finished { partition.config.delete_retention } else { 4 * PAUSE };
-        if has_grown { Some(Reclaiming::Quick) } else { has_more.then_some(Reclaiming::Thorough) }
+                > if last.has_finished {
+                    partition.config.delete_retention
+                } else {
+                    4 * PAUSE
+                };
+        if has_grown {
+            Some(Reclaiming::Quick)
+        } else {
+            has_more.then_some(Reclaiming::Thorough)
+        }
     }
 }

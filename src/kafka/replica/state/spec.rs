@@ -5,7 +5,8 @@ use bytes::Bytes;
 
 use tabmq_base::config::TopicConfig;
 use tabmq_base::types::{
-    BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, ProducerId, TopicId, TopicPartition,
+    BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, ProducerId, TopicId,
+    TopicPartition,
 };
 
 /// The state of a partition in the metadata log.
@@ -32,7 +33,10 @@ pub struct PartitionSpec {
 impl PartitionSpec {
     /// The id of the partition's log, the same on each replica.
     pub fn log_id(&self) -> LogId {
-        LogId { topic_id: self.topic_id, partition: self.tp.partition }
+        LogId {
+            topic_id: self.topic_id,
+            partition: self.tp.partition,
+        }
     }
 }
 

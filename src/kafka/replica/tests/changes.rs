@@ -32,7 +32,11 @@ fn a_new_leader_has_every_acknowledged_record_and_the_old_one_truncates_the_othe
         _ => None,
     });
     assert_eq!(cut, Some((1, 3, 1)));
-    assert_eq!(cluster.status(2, &tp).isr.len(), 3, "the old leader is back in the ISR");
+    assert_eq!(
+        cluster.status(2, &tp).isr.len(),
+        3,
+        "the old leader is back in the ISR"
+    );
 }
 
 #[test]
@@ -76,7 +80,10 @@ fn a_follower_ignores_the_leaders_high_watermark_while_their_logs_diverge() {
     cluster.set_cut(1, 2, false);
     for _ in 0..4_000 {
         cluster.run_for(1);
-        let has_diverged = cluster.stored(1, &tp).first().is_some_and(|value| value == "x");
+        let has_diverged = cluster
+            .stored(1, &tp)
+            .first()
+            .is_some_and(|value| value == "x");
         assert!(!has_diverged || cluster.status(1, &tp).high_watermark.0 == 0);
     }
     assert_eq!(cluster.status(1, &tp).high_watermark.0, 2);
@@ -146,7 +153,10 @@ fn metadata_older_than_the_current_state_changes_nothing() {
         manager.apply(turn, vec![old], Vec::new(), None);
     });
     let status = cluster.status(1, &tp);
-    assert_eq!((status.role, status.leader_epoch), ("follower", LeaderEpoch(1)));
+    assert_eq!(
+        (status.role, status.leader_epoch),
+        ("follower", LeaderEpoch(1))
+    );
     assert_eq!(status.partition_epoch, PartitionEpoch(1));
 }
 
@@ -222,15 +232,28 @@ fn coordinators_learn_of_role_changes_in_their_own_topic_only() {
     cluster.create("t", &[1, 2], 1);
     let tp = cluster.create("__consumer_offsets", &[1, 2], 1);
     cluster.elect(&tp, Some(2), &[1, 2]);
-    let mut changes = |id: i32| cluster.with(BrokerId(id), |manager, _| manager.take_role_changes());
+    let mut changes =
+        |id: i32| cluster.with(BrokerId(id), |manager, _| manager.take_role_changes());
     assert_eq!(
         changes(1),
         [
-            RoleChange::BecameLeader { tp: tp.clone(), epoch: LeaderEpoch(0) },
-            RoleChange::Resigned { tp: tp.clone(), epoch: LeaderEpoch(0) },
+            RoleChange::BecameLeader {
+                tp: tp.clone(),
+                epoch: LeaderEpoch(0)
+            },
+            RoleChange::Resigned {
+                tp: tp.clone(),
+                epoch: LeaderEpoch(0)
+            },
         ]
     );
-    assert_eq!(changes(2), [RoleChange::BecameLeader { tp, epoch: LeaderEpoch(1) }]);
+    assert_eq!(
+        changes(2),
+        [RoleChange::BecameLeader {
+            tp,
+            epoch: LeaderEpoch(1)
+        }]
+    );
 }
 
 #[test]
@@ -256,7 +279,11 @@ fn a_replica_that_is_back_before_its_deletion_failed_keeps_the_records_it_fetche
     cluster.run_for(20);
     cluster.produce_and_wait(1, &tp, -1, &["a"]);
     cluster.hold_storage(2, true);
-    cluster.storages.get_mut(&BrokerId(2)).unwrap().fail_next_write(IoError::QuotaExceeded);
+    cluster
+        .storages
+        .get_mut(&BrokerId(2))
+        .unwrap()
+        .fail_next_write(IoError::QuotaExceeded);
     cluster.reassign(&tp, &[1], &[1]);
     cluster.reassign(&tp, &[1, 2], &[1]);
     cluster.hold_storage(2, false);

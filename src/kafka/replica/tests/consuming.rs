@@ -26,13 +26,27 @@ fn consumers_see_only_what_is_committed() {
     cluster.produce_and_wait(1, &tp, 1, &["a"]);
     let fetch = cluster.consume(1, &tp, 0, 0);
     let found = cluster.fetched(fetch).unwrap();
-    assert_eq!((found.error_code, found.high_watermark, found.last_stable_offset), (0, 0, 0));
+    assert_eq!(
+        (
+            found.error_code,
+            found.high_watermark,
+            found.last_stable_offset
+        ),
+        (0, 0, 0)
+    );
     assert_eq!(found.records.unwrap().len(), 0);
     cluster.hold_storage(2, false);
     cluster.run_for(10);
     let fetch = cluster.consume(1, &tp, 0, 0);
     let found = cluster.fetched(fetch).unwrap();
-    assert_eq!((found.high_watermark, found.last_stable_offset, found.log_start_offset), (1, 1, 0));
+    assert_eq!(
+        (
+            found.high_watermark,
+            found.last_stable_offset,
+            found.log_start_offset
+        ),
+        (1, 1, 0)
+    );
     assert_eq!(values(&found.records.unwrap()), ["a"]);
 }
 
@@ -45,7 +59,10 @@ fn a_fetch_at_the_end_waits_for_a_record() {
     cluster.run_for(100);
     assert_eq!(cluster.fetched(fetch), None);
     cluster.produce_and_wait(1, &tp, -1, &["a"]);
-    assert_eq!(values(&cluster.fetched(fetch).unwrap().records.unwrap()), ["a"]);
+    assert_eq!(
+        values(&cluster.fetched(fetch).unwrap().records.unwrap()),
+        ["a"]
+    );
 }
 
 #[test]
@@ -70,7 +87,10 @@ fn a_fetch_waits_until_min_bytes_are_there() {
     cluster.run_for(10);
     assert_eq!(cluster.fetched(fetch), None);
     cluster.produce_and_wait(1, &tp, 1, &["b"]);
-    assert_eq!(values(&cluster.fetched(fetch).unwrap().records.unwrap()), ["a", "b"]);
+    assert_eq!(
+        values(&cluster.fetched(fetch).unwrap().records.unwrap()),
+        ["a", "b"]
+    );
 }
 
 #[test]
@@ -82,7 +102,10 @@ fn a_fetch_does_not_wait_for_more_than_it_would_take() {
     request.min_bytes = 1_000_000;
     request.max_bytes = batch_of(&["a"]).len() as i32;
     let fetch = cluster.send(1, 11, request);
-    assert_eq!(values(&cluster.fetched(fetch).unwrap().records.unwrap()), ["a"]);
+    assert_eq!(
+        values(&cluster.fetched(fetch).unwrap().records.unwrap()),
+        ["a"]
+    );
 }
 
 #[test]
@@ -97,7 +120,9 @@ fn limits_below_one_batch_still_give_one_batch() {
     request.topics.extend(fetch_request(&b, 0, 0).topics);
     request.max_bytes = 1;
     let fetch = cluster.send(1, 11, request);
-    let Some(Response::Fetch(response)) = cluster.reply(fetch, 11) else { panic!("no answer") };
+    let Some(Response::Fetch(response)) = cluster.reply(fetch, 11) else {
+        panic!("no answer")
+    };
     let found: Vec<_> = response
         .responses
         .iter()
@@ -113,7 +138,11 @@ fn a_fetch_outside_the_log_is_answered_with_offset_out_of_range() {
     for offset in [1, 100, -1] {
         let fetch = cluster.consume(1, &tp, offset, 500);
         let found = cluster.fetched(fetch).unwrap();
-        assert_eq!(found.error_code, ErrorCode::OffsetOutOfRange.code(), "{offset}");
+        assert_eq!(
+            found.error_code,
+            ErrorCode::OffsetOutOfRange.code(),
+            "{offset}"
+        );
         assert_eq!(found.high_watermark, -1);
     }
 }
@@ -141,7 +170,10 @@ fn a_waiting_fetch_is_answered_when_the_broker_is_no_longer_leader() {
     let tp = cluster.create("t", &[1, 2], 1);
     let fetch = cluster.consume(1, &tp, 0, 500);
     cluster.elect(&tp, Some(2), &[1, 2]);
-    assert_eq!(cluster.fetched(fetch).unwrap().error_code, ErrorCode::NotLeaderOrFollower.code());
+    assert_eq!(
+        cluster.fetched(fetch).unwrap().error_code,
+        ErrorCode::NotLeaderOrFollower.code()
+    );
 }
 
 #[test]
@@ -151,26 +183,46 @@ fn topics_are_found_by_id_and_errors_name_the_leader() {
     let by_id = |id: &TopicPartition| {
         let topic = FetchTopic::default()
             .with_topic_id(log_of(id).topic_id.0)
-            .with_partitions(vec![FetchPartition::default().with_partition_max_bytes(100)]);
+            .with_partitions(vec![
+                FetchPartition::default().with_partition_max_bytes(100),
+            ]);
         FetchRequest::default().with_topics(vec![topic])
     };
     let fetch = cluster.send(2, 17, by_id(&tp));
-    let Some(Response::Fetch(response)) = cluster.reply(fetch, 17) else { panic!("no answer") };
+    let Some(Response::Fetch(response)) = cluster.reply(fetch, 17) else {
+        panic!("no answer")
+    };
     let found = &response.responses[0].partitions[0];
     assert_eq!(found.error_code, ErrorCode::NotLeaderOrFollower.code());
     assert_eq!(found.current_leader.leader_id.0, 1);
     assert_eq!(response.node_endpoints[0].host.as_str(), "broker-1");
     let fetch = cluster.send(1, 17, by_id(&TopicPartition::new("none", 0)));
-    let Some(Response::Fetch(response)) = cluster.reply(fetch, 17) else { panic!("no answer") };
-    assert_eq!(response.responses[0].partitions[0].error_code, ErrorCode::UnknownTopicId.code());
+    let Some(Response::Fetch(response)) = cluster.reply(fetch, 17) else {
+        panic!("no answer")
+    };
+    assert_eq!(
+        response.responses[0].partitions[0].error_code,
+        ErrorCode::UnknownTopicId.code()
+    );
 }
 
 #[test]
 fn an_unknown_session_id_is_refused() {
     let mut cluster = Cluster::new(1);
-    let fetch = cluster.send(1, 11, FetchRequest::default().with_session_id(5).with_session_epoch(1));
-    let Some(Response::Fetch(response)) = cluster.reply(fetch, 11) else { panic!("no answer") };
-    assert_eq!(response.error_code, ErrorCode::FetchSessionIdNotFound.code());
+    let fetch = cluster.send(
+        1,
+        11,
+        FetchRequest::default()
+            .with_session_id(5)
+            .with_session_epoch(1),
+    );
+    let Some(Response::Fetch(response)) = cluster.reply(fetch, 11) else {
+        panic!("no answer")
+    };
+    assert_eq!(
+        response.error_code,
+        ErrorCode::FetchSessionIdNotFound.code()
+    );
 }
 
 #[test]
@@ -193,7 +245,9 @@ fn records_that_are_not_in_memory_are_read_from_storage() {
 #[test]
 fn one_busy_log_may_fill_the_cache_and_many_stay_within_it() {
     let mut cluster = Cluster::new(1);
-    let all: Vec<_> = (0..60).map(|n| cluster.create(&format!("t-{n}"), &[1], 1)).collect();
+    let all: Vec<_> = (0..60)
+        .map(|n| cluster.create(&format!("t-{n}"), &[1], 1))
+        .collect();
     let large = "x".repeat(1_000_000);
     for _ in 0..30 {
         cluster.produce_and_wait(1, &all[0], 1, &[&large]);
@@ -204,7 +258,10 @@ fn one_busy_log_may_fill_the_cache_and_many_stay_within_it() {
         cluster.produce_and_wait(1, tp, 1, &[&large]);
     }
     let fetches: Vec<_> = all.iter().map(|tp| cluster.consume(1, tp, 0, 0)).collect();
-    let in_memory = fetches.into_iter().filter(|fetch| cluster.fetched(*fetch).is_some()).count();
+    let in_memory = fetches
+        .into_iter()
+        .filter(|fetch| cluster.fetched(*fetch).is_some())
+        .count();
     assert!((1..=33).contains(&in_memory), "{in_memory} MB");
 }
 
@@ -235,16 +292,25 @@ fn a_trickle_of_records_leaves_the_cache_after_some_minutes() {
         cluster.run_for(30_000);
     }
     let fetches = [0, 6].map(|offset| cluster.consume(1, &tp, offset, 0));
-    assert_eq!(fetches.map(|fetch| cluster.fetched(fetch).is_some()), [false, true], "in memory");
+    assert_eq!(
+        fetches.map(|fetch| cluster.fetched(fetch).is_some()),
+        [false, true],
+        "in memory"
+    );
     cluster.run_for(100);
-    assert_eq!(values(&cluster.fetched(fetches[0]).unwrap().records.unwrap())[0], record);
+    assert_eq!(
+        values(&cluster.fetched(fetches[0]).unwrap().records.unwrap())[0],
+        record
+    );
 }
 
 #[test]
 fn a_sequential_reader_waits_for_storage_once_and_gets_every_record_once() {
     let mut cluster = Cluster::new(1);
     let tp = cluster.create("t", &[1], 1);
-    let wanted: Vec<String> = (0..40).map(|n| format!("{n} {}", "x".repeat(400_000))).collect();
+    let wanted: Vec<String> = (0..40)
+        .map(|n| format!("{n} {}", "x".repeat(400_000)))
+        .collect();
     for value in &wanted {
         cluster.produce_and_wait(1, &tp, 1, &[value]);
     }
@@ -269,7 +335,9 @@ fn a_reader_faster_than_storage_gets_every_record_once() {
     let mut cluster = Cluster::new(1);
     let tp = cluster.create("t", &[1], 1);
     // Each record fills a response, so that some are in memory while others are being read.
-    let wanted: Vec<String> = (0..20).map(|n| format!("{n} {}", "x".repeat(700_000))).collect();
+    let wanted: Vec<String> = (0..20)
+        .map(|n| format!("{n} {}", "x".repeat(700_000)))
+        .collect();
     for value in &wanted {
         cluster.produce_and_wait(1, &tp, 1, &[value]);
     }
@@ -288,7 +356,9 @@ fn a_reader_faster_than_storage_gets_every_record_once() {
 fn a_fetch_of_records_being_read_ahead_waits_for_that_read() {
     let mut cluster = Cluster::new(1);
     let tp = cluster.create("t", &[1], 1);
-    let wanted: Vec<String> = (0..40).map(|n| format!("{n} {}", "x".repeat(400_000))).collect();
+    let wanted: Vec<String> = (0..40)
+        .map(|n| format!("{n} {}", "x".repeat(400_000)))
+        .collect();
     for value in &wanted {
         cluster.produce_and_wait(1, &tp, 1, &[value]);
     }
@@ -334,8 +404,14 @@ fn a_new_leader_without_the_high_watermark_answers_offset_not_available() {
     cluster.crash(BrokerId(1));
     cluster.elect(&tp, Some(2), &[1, 2]);
     let status = cluster.status(2, &tp);
-    assert_eq!((status.high_watermark, status.log_end), (Offset(0), Offset(1)));
-    assert_eq!(cluster.list_offsets(2, &tp, -1), (ErrorCode::OffsetNotAvailable.code(), -1, -1));
+    assert_eq!(
+        (status.high_watermark, status.log_end),
+        (Offset(0), Offset(1))
+    );
+    assert_eq!(
+        cluster.list_offsets(2, &tp, -1),
+        (ErrorCode::OffsetNotAvailable.code(), -1, -1)
+    );
     assert_eq!(cluster.list_offsets(2, &tp, -2).0, 0);
     cluster.elect(&tp, Some(2), &[2]);
     assert_eq!(cluster.list_offsets(2, &tp, -1), (0, 1, -1));
@@ -349,10 +425,17 @@ fn the_end_of_an_epoch_is_where_the_next_begins() {
     cluster.elect(&tp, Some(1), &[1]);
     cluster.elect(&tp, Some(1), &[1]);
     let mut end_of = |epoch: i32| {
-        let partition = OffsetForLeaderPartition::default().with_partition(0).with_leader_epoch(epoch);
-        let topic =
-            OffsetForLeaderTopic::default().with_topic(wire_name(&tp)).with_partitions(vec![partition]);
-        let token = cluster.send(1, 4, OffsetForLeaderEpochRequest::default().with_topics(vec![topic]));
+        let partition = OffsetForLeaderPartition::default()
+            .with_partition(0)
+            .with_leader_epoch(epoch);
+        let topic = OffsetForLeaderTopic::default()
+            .with_topic(wire_name(&tp))
+            .with_partitions(vec![partition]);
+        let token = cluster.send(
+            1,
+            4,
+            OffsetForLeaderEpochRequest::default().with_topics(vec![topic]),
+        );
         match cluster.reply(token, 4) {
             Some(Response::OffsetForLeaderEpoch(response)) => {
                 let found = &response.topics[0].partitions[0];
@@ -372,9 +455,13 @@ fn a_coordinator_reads_its_partition_to_the_end() {
     let mut cluster = Cluster::new(1);
     let tp = cluster.create("__consumer_offsets", &[1], 1);
     let read = cluster.with(BrokerId(1), |manager, turn| {
-        manager.append_as_leader(turn, &tp, batch_of(&["a"]), true).unwrap();
+        manager
+            .append_as_leader(turn, &tp, batch_of(&["a"]), true)
+            .unwrap();
         manager.read_local(turn, &tp, Offset(0), 1 << 20)
     });
-    let Ok(crate::LocalRead::Batches(bytes)) = read else { panic!("{read:?}") };
+    let Ok(crate::LocalRead::Batches(bytes)) = read else {
+        panic!("{read:?}")
+    };
     assert_eq!(values(&bytes), ["a"]);
 }

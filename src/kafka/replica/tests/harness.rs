@@ -11,10 +11,12 @@ use tabmq_base::rng::Rng;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{
-    BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, ProducerEpoch, ProducerId, TopicId,
-    TopicPartition, Uuid,
+    BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, ProducerEpoch, ProducerId,
+    TopicId, TopicPartition, Uuid,
 };
-use tabmq_effects::{Asker, Call, Effects, Lane, PeerError, PeerResult, Reply, ReplyToken, RequestId, Turn};
+use tabmq_effects::{
+    Asker, Call, Effects, Lane, PeerError, PeerResult, Reply, ReplyToken, RequestId, Turn,
+};
 use tabmq_log::io::{IoId, IoOp};
 use tabmq_log::unsealed;
 use tabmq_protocol::messages::alter_partition_response::{PartitionData, TopicData};
@@ -36,11 +38,34 @@ pub const STORAGE: Duration = Duration::from_millis(2);
 const CLIENT_TOKENS: u64 = 1_000_000;
 
 enum Happening {
-    Request { from: BrokerId, to: BrokerId, lane: Lane, id: RequestId, body: Request },
-    Response { to: BrokerId, from: BrokerId, id: RequestId, result: PeerResult },
-    Io { node: BrokerId, life: u64, io: IoId, op: IoOp },
-    Wake { node: BrokerId, life: u64 },
-    Metadata { node: BrokerId, life: u64, spec: PartitionSpec },
+    Request {
+        from: BrokerId,
+        to: BrokerId,
+        lane: Lane,
+        id: RequestId,
+        body: Request,
+    },
+    Response {
+        to: BrokerId,
+        from: BrokerId,
+        id: RequestId,
+        result: PeerResult,
+    },
+    Io {
+        node: BrokerId,
+        life: u64,
+        io: IoId,
+        op: IoOp,
+    },
+    Wake {
+        node: BrokerId,
+        life: u64,
+    },
+    Metadata {
+        node: BrokerId,
+        life: u64,
+        spec: PartitionSpec,
+    },
 }
 
 /// Messages or operations that arrive in the order in which they were sent.
@@ -131,7 +156,9 @@ impl Cluster {
             starts: BTreeMap::new(),
         };
         for id in 1..=brokers {
-            cluster.storages.insert(BrokerId(id), FaultyStorage::default());
+            cluster
+                .storages
+                .insert(BrokerId(id), FaultyStorage::default());
             cluster.start(BrokerId(id));
         }
         cluster
@@ -150,9 +177,21 @@ impl Cluster {
         let config = self.config(id);
         let mut fx = Effects::default();
         let recovered = self.storages.get_mut(&id).unwrap().recovered();
-        let turn = &mut Turn { now: self.now, fx: &mut fx };
+        let turn = &mut Turn {
+            now: self.now,
+            fx: &mut fx,
+        };
         let manager = ReplicaManager::new(&config, recovered.into(), Rng::new(self.lives), turn);
-        self.nodes.insert(id, Node { manager, fx, life: self.lives, held: None, kept: Vec::new() });
+        self.nodes.insert(
+            id,
+            Node {
+                manager,
+                fx,
+                life: self.lives,
+                held: None,
+                kept: Vec::new(),
+            },
+        );
         let specs: Vec<PartitionSpec> = self.specs.values().cloned().collect();
         let epoch = self.broker_epoch(id);
         self.with(id, |manager, turn| {
@@ -165,12 +204,24 @@ impl Cluster {
     /// Crashes a broker: writes that are not durable are lost, and its peers' requests fail.
     pub fn crash(&mut self, id: BrokerId) {
         self.nodes.remove(&id);
-        let gone: Vec<_> =
-            self.connections.keys().copied().filter(|(from, to)| *from == id || *to == id).collect();
+        let gone: Vec<_> = self
+            .connections
+            .keys()
+            .copied()
+            .filter(|(from, to)| *from == id || *to == id)
+            .collect();
         for (from, to) in gone {
             for waiting in self.connections.remove(&(from, to)).unwrap() {
                 let result = Err(PeerError::Disconnected);
-                self.push(HOP, Happening::Response { to: from, from: to, id: waiting.id, result });
+                self.push(
+                    HOP,
+                    Happening::Response {
+                        to: from,
+                        from: to,
+                        id: waiting.id,
+                        result,
+                    },
+                );
             }
         }
         self.tell_live_brokers();
@@ -210,7 +261,13 @@ impl Cluster {
         input: impl FnOnce(&mut ReplicaManager, &mut Turn<'_>) -> R,
     ) -> R {
         let node = self.nodes.get_mut(&id).unwrap();
-        let result = input(&mut node.manager, &mut Turn { now: self.now, fx: &mut node.fx });
+        let result = input(
+            &mut node.manager,
+            &mut Turn {
+                now: self.now,
+                fx: &mut node.fx,
+            },
+        );
         self.drain(id);
         result
     }
@@ -224,13 +281,25 @@ impl Cluster {
         serve: impl FnOnce(&mut ReplicaManager, Call<'_>),
     ) {
         self.with(to, |manager, turn| {
-            let turn = Turn { now: turn.now, fx: &mut *turn.fx };
-            serve(manager, Call { turn, token, version });
+            let turn = Turn {
+                now: turn.now,
+                fx: &mut *turn.fx,
+            };
+            serve(
+                manager,
+                Call {
+                    turn,
+                    token,
+                    version,
+                },
+            );
         });
     }
 
     fn drain(&mut self, id: BrokerId) {
-        let Some(node) = self.nodes.get_mut(&id) else { return };
+        let Some(node) = self.nodes.get_mut(&id) else {
+            return;
+        };
         let life = node.life;
         let requests: Vec<_> = node.fx.requests.drain(..).collect();
         let replies: Vec<_> = node.fx.replies.drain(..).collect();
@@ -240,25 +309,61 @@ impl Cluster {
             held.append(&mut ios);
         }
         let deadline = node.manager.next_deadline();
-        self.events.extend(events.into_iter().map(|event| (id, event)));
+        self.events
+            .extend(events.into_iter().map(|event| (id, event)));
         for request in requests {
             let (from, to, lane, id) = (id, request.to, request.lane, request.id);
             if !self.nodes.contains_key(&to) && to != BrokerId(0) {
                 let result = Err(PeerError::Disconnected);
-                self.push(HOP, Happening::Response { to: from, from: to, id, result });
+                self.push(
+                    HOP,
+                    Happening::Response {
+                        to: from,
+                        from: to,
+                        id,
+                        result,
+                    },
+                );
                 continue;
             }
             // Has no effect if there was a response before.
             let result = Err(PeerError::TimedOut);
-            self.push(request.timeout, Happening::Response { to: from, from: to, id, result });
+            self.push(
+                request.timeout,
+                Happening::Response {
+                    to: from,
+                    from: to,
+                    id,
+                    result,
+                },
+            );
             if self.cut.contains(&(from, to)) {
                 continue;
             }
             let body = over_the_wire(request.body);
-            self.send_on(Stream::Requests(from, to), HOP, Happening::Request { from, to, lane, id, body });
+            self.send_on(
+                Stream::Requests(from, to),
+                HOP,
+                Happening::Request {
+                    from,
+                    to,
+                    lane,
+                    id,
+                    body,
+                },
+            );
         }
         for (io, op) in ios {
-            self.send_on(Stream::Storage(id), STORAGE, Happening::Io { node: id, life, io, op });
+            self.send_on(
+                Stream::Storage(id),
+                STORAGE,
+                Happening::Io {
+                    node: id,
+                    life,
+                    io,
+                    op,
+                },
+            );
         }
         for (token, reply) in replies {
             self.answer(id, token, reply);
@@ -271,22 +376,39 @@ impl Cluster {
 
     fn answer(&mut self, by: BrokerId, token: ReplyToken, reply: Reply) {
         if token.0 >= CLIENT_TOKENS {
-            assert!(self.replies.insert(token, reply).is_none(), "answered twice");
+            assert!(
+                self.replies.insert(token, reply).is_none(),
+                "answered twice"
+            );
             return;
         }
-        let keys: Vec<_> = self.connections.keys().copied().filter(|(_, to)| *to == by).collect();
+        let keys: Vec<_> = self
+            .connections
+            .keys()
+            .copied()
+            .filter(|(_, to)| *to == by)
+            .collect();
         for (from, to) in keys {
             let waiting = self.connections.get_mut(&(from, to)).unwrap();
             if let Some(waiting) = waiting.iter_mut().find(|waiting| waiting.token == token) {
-                let Reply::Response(response) = &reply else { panic!("{reply:?} to a broker") };
+                let Reply::Response(response) = &reply else {
+                    panic!("{reply:?} to a broker")
+                };
                 let bytes = encode_response(waiting.version, 7, response.clone()).unwrap();
-                let response = decode_response(response.key(), waiting.version, bytes.slice(4..)).unwrap().1;
+                let response = decode_response(response.key(), waiting.version, bytes.slice(4..))
+                    .unwrap()
+                    .1;
                 waiting.reply = Some(Ok(response));
             }
             while let Some(done) = waiting_front(self.connections.get_mut(&(from, to)).unwrap()) {
                 let result = done.reply.unwrap();
                 if !self.cut.contains(&(to, from)) {
-                    let response = Happening::Response { to: from, from: to, id: done.id, result };
+                    let response = Happening::Response {
+                        to: from,
+                        from: to,
+                        id: done.id,
+                        result,
+                    };
                     self.send_on(Stream::Responses(to, from), HOP, response);
                 }
             }
@@ -295,12 +417,15 @@ impl Cluster {
 
     fn push(&mut self, after: Duration, happening: Happening) {
         self.sequence += 1;
-        self.queue.insert((self.now + after, self.sequence), happening);
+        self.queue
+            .insert((self.now + after, self.sequence), happening);
     }
 
     /// Like `push`, but with jitter, and never before an earlier message of the stream.
     fn send_on(&mut self, stream: Stream, after: Duration, happening: Happening) {
-        let Some(rng) = &mut self.jitter else { return self.push(after, happening) };
+        let Some(rng) = &mut self.jitter else {
+            return self.push(after, happening);
+        };
         let after = after * rng.below(6) as u32;
         let end = self.stream_ends.entry(stream).or_default();
         *end = (*end).max(self.now + after);
@@ -320,8 +445,19 @@ impl Cluster {
         let ((at, _), happening) = self.queue.pop_first().unwrap();
         self.now = at;
         match happening {
-            Happening::Request { from, to, lane, id, body } => self.request(from, to, lane, id, body),
-            Happening::Response { to, from, id, result } => {
+            Happening::Request {
+                from,
+                to,
+                lane,
+                id,
+                body,
+            } => self.request(from, to, lane, id, body),
+            Happening::Response {
+                to,
+                from,
+                id,
+                result,
+            } => {
                 if self.nodes.contains_key(&to) {
                     self.with(to, |manager, turn| match id.asker {
                         Asker::Leaders => manager.controller_answered(turn, id, &result),
@@ -337,12 +473,17 @@ impl Cluster {
             }
             Happening::Metadata { node, life, spec } => {
                 if self.nodes.get(&node).is_some_and(|node| node.life == life) {
-                    self.with(node, |manager, turn| manager.apply(turn, vec![spec], Vec::new(), None));
+                    self.with(node, |manager, turn| {
+                        manager.apply(turn, vec![spec], Vec::new(), None)
+                    });
                 }
             }
             Happening::Wake { node, life } => {
                 let due = self.nodes.get(&node).filter(|node| node.life == life);
-                if due.and_then(|node| node.manager.next_deadline()).is_some_and(|due| due <= at) {
+                if due
+                    .and_then(|node| node.manager.next_deadline())
+                    .is_some_and(|due| due <= at)
+                {
                     self.with(node, |manager, turn| manager.step(turn));
                     self.with(node, |manager, turn| manager.tick(turn));
                 }
@@ -355,7 +496,12 @@ impl Cluster {
         match (lane, body) {
             (Lane::Control, Request::AlterPartition(request)) => {
                 let result = Ok(self.alter_partition(request).into());
-                let response = Happening::Response { to: from, from: BrokerId(0), id, result };
+                let response = Happening::Response {
+                    to: from,
+                    from: BrokerId(0),
+                    id,
+                    result,
+                };
                 if !self.answers_lost {
                     self.send_on(Stream::Responses(BrokerId(0), from), HOP, response);
                 }
@@ -364,13 +510,31 @@ impl Cluster {
                 self.fetch_requests += 1;
                 if !self.nodes.contains_key(&to) {
                     let result = Err(PeerError::Disconnected);
-                    return self.push(HOP, Happening::Response { to: from, from: to, id, result });
+                    return self.push(
+                        HOP,
+                        Happening::Response {
+                            to: from,
+                            from: to,
+                            id,
+                            result,
+                        },
+                    );
                 }
                 self.tokens += 1;
                 let token = ReplyToken(self.tokens);
-                let waiting = Waiting { token, id, version: 17, reply: None };
-                self.connections.entry((from, to)).or_default().push_back(waiting);
-                self.call(to, token, 17, |manager, call| manager.fetch(call, request, false));
+                let waiting = Waiting {
+                    token,
+                    id,
+                    version: 17,
+                    reply: None,
+                };
+                self.connections
+                    .entry((from, to))
+                    .or_default()
+                    .push_back(waiting);
+                self.call(to, token, 17, |manager, call| {
+                    manager.fetch(call, request, false)
+                });
             }
             (lane, body) => panic!("{body:?} on {lane:?}"),
         }
@@ -398,8 +562,11 @@ impl Cluster {
                     partitions.push(answer.with_error_code(ErrorCode::InvalidUpdateVersion.code()));
                     continue;
                 }
-                spec.isr =
-                    asked.new_isr_with_epochs.iter().map(|state| BrokerId(state.broker_id.0)).collect();
+                spec.isr = asked
+                    .new_isr_with_epochs
+                    .iter()
+                    .map(|state| BrokerId(state.broker_id.0))
+                    .collect();
                 spec.partition_epoch = PartitionEpoch(spec.partition_epoch.0 + 1);
                 partitions.push(
                     answer
@@ -412,7 +579,11 @@ impl Cluster {
                     self.publish(log);
                 }
             }
-            topics.push(TopicData::default().with_topic_id(topic.topic_id).with_partitions(partitions));
+            topics.push(
+                TopicData::default()
+                    .with_topic_id(topic.topic_id)
+                    .with_partitions(partitions),
+            );
         }
         AlterPartitionResponse::default().with_topics(topics)
     }
@@ -424,16 +595,28 @@ impl Cluster {
             let spec = spec.clone();
             if self.jitter.is_some() {
                 let life = self.nodes[&id].life;
-                self.send_on(Stream::Metadata(id), HOP, Happening::Metadata { node: id, life, spec });
+                self.send_on(
+                    Stream::Metadata(id),
+                    HOP,
+                    Happening::Metadata {
+                        node: id,
+                        life,
+                        spec,
+                    },
+                );
                 continue;
             }
-            self.with(id, |manager, turn| manager.apply(turn, vec![spec], Vec::new(), None));
+            self.with(id, |manager, turn| {
+                manager.apply(turn, vec![spec], Vec::new(), None)
+            });
         }
     }
 
     /// Creates a topic with one partition. The first of `replicas` is the leader; all are in the ISR.
     pub fn create(&mut self, topic: &str, replicas: &[i32], min_isr: usize) -> TopicPartition {
-        self.create_with(topic, replicas, |config| config.min_insync_replicas = min_isr)
+        self.create_with(topic, replicas, |config| {
+            config.min_insync_replicas = min_isr
+        })
     }
 
     pub fn create_with(
@@ -505,7 +688,15 @@ impl Cluster {
             held
         };
         for (io, op) in held {
-            self.push(STORAGE, Happening::Io { node: BrokerId(id), life, io, op });
+            self.push(
+                STORAGE,
+                Happening::Io {
+                    node: BrokerId(id),
+                    life,
+                    io,
+                    op,
+                },
+            );
         }
     }
 
@@ -513,7 +704,10 @@ impl Cluster {
     pub fn commit_held(&mut self, id: BrokerId) -> Vec<IoOp> {
         let held = self.nodes.get_mut(&id).unwrap().held.take().unwrap();
         let storage = self.storages.get_mut(&id).unwrap();
-        let results = held.iter().map(|(io, op)| (*io, storage.execute(op.clone()))).collect();
+        let results = held
+            .iter()
+            .map(|(io, op)| (*io, storage.execute(op.clone())))
+            .collect();
         self.with(id, |manager, turn| manager.handle_ios(turn, results));
         held.into_iter().map(|(_, op)| op).collect()
     }
@@ -544,7 +738,10 @@ impl Cluster {
     /// The values of the records in a replica's storage.
     pub fn stored(&self, id: i32, tp: &TopicPartition) -> Vec<String> {
         let chunks = self.storages[&BrokerId(id)].chunks(log_of(tp));
-        chunks.iter().flat_map(|chunk| values(&unsealed(chunk))).collect()
+        chunks
+            .iter()
+            .flat_map(|chunk| values(&unsealed(chunk)))
+            .collect()
     }
 
     /// Sends a client's request. `reply` returns the response.
@@ -568,36 +765,62 @@ impl Cluster {
         match self.replies.get(&token)? {
             Reply::Response(response) => {
                 let bytes = encode_response(version, 7, response.clone()).unwrap();
-                Some(decode_response(response.key(), version, bytes.slice(4..)).unwrap().1)
+                Some(
+                    decode_response(response.key(), version, bytes.slice(4..))
+                        .unwrap()
+                        .1,
+                )
             }
             other => panic!("{other:?}"),
         }
     }
 
     /// Sends a produce of one batch.
-    pub fn produce(&mut self, to: i32, tp: &TopicPartition, acks: i16, records: Bytes) -> ReplyToken {
+    pub fn produce(
+        &mut self,
+        to: i32,
+        tp: &TopicPartition,
+        acks: i16,
+        records: Bytes,
+    ) -> ReplyToken {
         self.send(to, 9, produce_request(tp, acks, 1_000, records))
     }
 
     /// The partition in the response to a produce, if there is one.
     pub fn produced(&self, token: ReplyToken) -> Option<PartitionProduceResponse> {
         match self.reply(token, 9)? {
-            Response::Produce(response) => Some(response.responses[0].partition_responses[0].clone()),
+            Response::Produce(response) => {
+                Some(response.responses[0].partition_responses[0].clone())
+            }
             other => panic!("{other:?}"),
         }
     }
 
     /// Produces values in one batch, and waits for the response.
-    pub fn produce_and_wait(&mut self, to: i32, tp: &TopicPartition, acks: i16, values: &[&str]) -> i64 {
+    pub fn produce_and_wait(
+        &mut self,
+        to: i32,
+        tp: &TopicPartition,
+        acks: i16,
+        values: &[&str],
+    ) -> i64 {
         let token = self.produce(to, tp, acks, batch_of(values));
-        self.run_until(1_500, "an answer to a produce", |cluster| cluster.produced(token).is_some());
+        self.run_until(1_500, "an answer to a produce", |cluster| {
+            cluster.produced(token).is_some()
+        });
         let answer = self.produced(token).unwrap();
         assert_eq!(answer.error_code, 0, "{answer:?}");
         answer.base_offset
     }
 
     /// A consumer's fetch of one partition.
-    pub fn consume(&mut self, to: i32, tp: &TopicPartition, offset: i64, max_wait_ms: i32) -> ReplyToken {
+    pub fn consume(
+        &mut self,
+        to: i32,
+        tp: &TopicPartition,
+        offset: i64,
+        max_wait_ms: i32,
+    ) -> ReplyToken {
         self.send(to, 11, fetch_request(tp, offset, max_wait_ms))
     }
 
@@ -612,13 +835,25 @@ impl Cluster {
     }
 
     /// ListOffsets of one partition: (error, offset, timestamp).
-    pub fn list_offsets(&mut self, to: i32, tp: &TopicPartition, timestamp: i64) -> (i16, i64, i64) {
-        let partition = ListOffsetsPartition::default().with_partition_index(0).with_timestamp(timestamp);
-        let topic = ListOffsetsTopic::default().with_name(wire_name(tp)).with_partitions(vec![partition]);
-        let request =
-            ListOffsetsRequest::default().with_replica_id(messages::BrokerId(-1)).with_topics(vec![topic]);
+    pub fn list_offsets(
+        &mut self,
+        to: i32,
+        tp: &TopicPartition,
+        timestamp: i64,
+    ) -> (i16, i64, i64) {
+        let partition = ListOffsetsPartition::default()
+            .with_partition_index(0)
+            .with_timestamp(timestamp);
+        let topic = ListOffsetsTopic::default()
+            .with_name(wire_name(tp))
+            .with_partitions(vec![partition]);
+        let request = ListOffsetsRequest::default()
+            .with_replica_id(messages::BrokerId(-1))
+            .with_topics(vec![topic]);
         let token = self.send(to, 9, request);
-        self.run_until(100, "an answer to ListOffsets", |cluster| cluster.reply(token, 9).is_some());
+        self.run_until(100, "an answer to ListOffsets", |cluster| {
+            cluster.reply(token, 9).is_some()
+        });
         match self.reply(token, 9).unwrap() {
             Response::ListOffsets(response) => {
                 let partition = &response.topics[0].partitions[0];
@@ -641,22 +876,39 @@ fn over_the_wire(body: Request) -> Request {
 }
 
 pub fn topic_id(topic: &str) -> TopicId {
-    let number = topic.bytes().fold(7u128, |number, byte| number * 31 + u128::from(byte));
+    let number = topic
+        .bytes()
+        .fold(7u128, |number, byte| number * 31 + u128::from(byte));
     TopicId(Uuid::from_u128(number))
 }
 
 pub fn log_of(tp: &TopicPartition) -> LogId {
-    LogId { topic_id: topic_id(tp.topic.as_str()), partition: tp.partition }
+    LogId {
+        topic_id: topic_id(tp.topic.as_str()),
+        partition: tp.partition,
+    }
 }
 
 pub fn wire_name(tp: &TopicPartition) -> messages::TopicName {
     messages::TopicName(StrBytes::from_string(tp.topic.to_string()))
 }
 
-pub fn produce_request(tp: &TopicPartition, acks: i16, timeout_ms: i32, records: Bytes) -> ProduceRequest {
-    let data = PartitionProduceData::default().with_index(tp.partition.0).with_records(Some(records));
-    let topic = TopicProduceData::default().with_name(wire_name(tp)).with_partition_data(vec![data]);
-    ProduceRequest::default().with_acks(acks).with_timeout_ms(timeout_ms).with_topic_data(vec![topic])
+pub fn produce_request(
+    tp: &TopicPartition,
+    acks: i16,
+    timeout_ms: i32,
+    records: Bytes,
+) -> ProduceRequest {
+    let data = PartitionProduceData::default()
+        .with_index(tp.partition.0)
+        .with_records(Some(records));
+    let topic = TopicProduceData::default()
+        .with_name(wire_name(tp))
+        .with_partition_data(vec![data]);
+    ProduceRequest::default()
+        .with_acks(acks)
+        .with_timeout_ms(timeout_ms)
+        .with_topic_data(vec![topic])
 }
 
 pub fn fetch_request(tp: &TopicPartition, offset: i64, max_wait_ms: i32) -> FetchRequest {
@@ -664,7 +916,9 @@ pub fn fetch_request(tp: &TopicPartition, offset: i64, max_wait_ms: i32) -> Fetc
         .with_partition(tp.partition.0)
         .with_fetch_offset(offset)
         .with_partition_max_bytes(1 << 20);
-    let topic = FetchTopic::default().with_topic(wire_name(tp)).with_partitions(vec![partition]);
+    let topic = FetchTopic::default()
+        .with_topic(wire_name(tp))
+        .with_partitions(vec![partition]);
     FetchRequest::default()
         .with_max_wait_ms(max_wait_ms)
         .with_min_bytes(1)
@@ -686,7 +940,10 @@ pub fn batch_at(values: &[&str], timestamp: i64) -> Bytes {
 
 pub fn idempotent_batch(values: &[&str], sequence: i32) -> Bytes {
     let producer = Some((ProducerId(7), ProducerEpoch(0), sequence));
-    let mut batch = BatchBuilder::new(BatchOptions { producer, ..Default::default() });
+    let mut batch = BatchBuilder::new(BatchOptions {
+        producer,
+        ..Default::default()
+    });
     for value in values {
         batch.push(1_000_000, None, Some(value.as_bytes()), &[]);
     }

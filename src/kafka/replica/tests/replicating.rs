@@ -31,7 +31,11 @@ fn a_new_partition_is_in_sync_at_once_even_while_a_fetch_waits() {
     let new = cluster.create("new", &[1, 2], 1);
     let before = cluster.now;
     cluster.produce_and_wait(1, &new, -1, &["a"]);
-    assert!(cluster.now.since(before).as_millis() <= 10, "{:?}", cluster.now.since(before));
+    assert!(
+        cluster.now.since(before).as_millis() <= 10,
+        "{:?}",
+        cluster.now.since(before)
+    );
 }
 
 #[test]
@@ -42,7 +46,11 @@ fn idle_followers_fetch_about_twice_a_second() {
     cluster.run_for(100);
     cluster.fetch_requests = 0;
     cluster.run_for(10_000);
-    assert!((18..=21).contains(&cluster.fetch_requests), "{}", cluster.fetch_requests);
+    assert!(
+        (18..=21).contains(&cluster.fetch_requests),
+        "{}",
+        cluster.fetch_requests
+    );
 }
 
 #[test]
@@ -62,7 +70,11 @@ fn a_follower_whose_metadata_is_ahead_of_its_leaders_does_not_wait_long() {
     cluster.publish(log);
     let before = cluster.now;
     cluster.produce_and_wait(1, &tp, -1, &["a"]);
-    assert!(cluster.now.since(before).as_millis() <= 20, "{:?}", cluster.now.since(before));
+    assert!(
+        cluster.now.since(before).as_millis() <= 20,
+        "{:?}",
+        cluster.now.since(before)
+    );
 }
 
 #[test]
@@ -87,7 +99,9 @@ fn a_leader_elected_again_after_a_missed_epoch_forgets_its_followers_old_offsets
     };
     let spec = change(&mut cluster, 3, &[1, 2, 3]);
     for id in [2, 3].map(BrokerId) {
-        cluster.with(id, |manager, turn| manager.apply(turn, vec![spec.clone()], Vec::new(), None));
+        cluster.with(id, |manager, turn| {
+            manager.apply(turn, vec![spec.clone()], Vec::new(), None)
+        });
     }
     cluster.run_for(100);
     assert!(cluster.stored(2, &tp).is_empty());
@@ -114,7 +128,11 @@ fn a_restarted_follower_fetches_from_the_end_of_its_storage() {
     cluster.crash(BrokerId(2));
     cluster.produce_and_wait(1, &tp, 1, &["b"]);
     cluster.start(BrokerId(2));
-    assert_eq!(cluster.status(2, &tp).high_watermark, Offset(1), "from the checkpoint");
+    assert_eq!(
+        cluster.status(2, &tp).high_watermark,
+        Offset(1),
+        "from the checkpoint"
+    );
     cluster.run_for(1_100);
     assert_eq!(cluster.stored(2, &tp), ["a", "b"]);
     assert_eq!(cluster.status(1, &tp).high_watermark, Offset(2));
@@ -125,7 +143,11 @@ fn records_of_a_followers_failed_write_are_fetched_again() {
     let mut cluster = Cluster::new(2);
     let tp = cluster.create("t", &[1, 2], 1);
     cluster.run_for(20);
-    cluster.storages.get_mut(&BrokerId(2)).unwrap().fail_next_write(IoError::QuotaExceeded);
+    cluster
+        .storages
+        .get_mut(&BrokerId(2))
+        .unwrap()
+        .fail_next_write(IoError::QuotaExceeded);
     cluster.produce_and_wait(1, &tp, -1, &["a"]);
     assert_eq!(cluster.stored(2, &tp), ["a"]);
 }
@@ -135,7 +157,11 @@ fn after_a_failed_write_a_leader_appends_nothing_until_its_followers_have_trunca
     let mut cluster = Cluster::new(2);
     let tp = cluster.create("t", &[1, 2], 1);
     cluster.run_for(20);
-    cluster.storages.get_mut(&BrokerId(1)).unwrap().fail_next_write(IoError::QuotaExceeded);
+    cluster
+        .storages
+        .get_mut(&BrokerId(1))
+        .unwrap()
+        .fail_next_write(IoError::QuotaExceeded);
     let lost = cluster.produce(1, &tp, -1, batch_of(&["lost"]));
     cluster.run_for(3);
     let storage_error = ErrorCode::KafkaStorageError.code();
@@ -153,12 +179,17 @@ fn after_a_failed_write_a_leader_appends_nothing_until_its_followers_have_trunca
 }
 
 #[test]
-fn after_a_failed_write_a_leader_gives_up_leadership_if_a_follower_that_may_have_the_records_is_gone() {
+fn after_a_failed_write_a_leader_gives_up_leadership_if_a_follower_that_may_have_the_records_is_gone()
+ {
     for (min_isr, expected) in [(1, true), (2, false)] {
         let mut cluster = Cluster::new(2);
         let tp = cluster.create("t", &[1, 2], min_isr);
         cluster.run_for(20);
-        cluster.storages.get_mut(&BrokerId(1)).unwrap().fail_next_write(IoError::QuotaExceeded);
+        cluster
+            .storages
+            .get_mut(&BrokerId(1))
+            .unwrap()
+            .fail_next_write(IoError::QuotaExceeded);
         cluster.produce(1, &tp, -1, batch_of(&["lost"]));
         cluster.run_for(3);
         cluster.crash(BrokerId(2));
@@ -229,23 +260,36 @@ fn events_report_roles_and_offsets() {
         })
         .collect();
     assert_eq!(roles, [(1, "leader"), (2, "follower")]);
-    let last = cluster.events.iter().rev().find_map(|(id, event)| match event {
-        ClusterEvent::PartitionProgress { high_watermark, log_end, .. } if id.0 == 1 => {
-            Some((high_watermark.0, log_end.0))
-        }
-        _ => None,
-    });
+    let last = cluster
+        .events
+        .iter()
+        .rev()
+        .find_map(|(id, event)| match event {
+            ClusterEvent::PartitionProgress {
+                high_watermark,
+                log_end,
+                ..
+            } if id.0 == 1 => Some((high_watermark.0, log_end.0)),
+            _ => None,
+        });
     assert_eq!(last, Some((1, 1)));
 }
 
 #[test]
 fn events_report_the_segments_of_each_replica_after_changes_and_restarts() {
     fn told(cluster: &Cluster, id: i32) -> Vec<(i64, u64)> {
-        let last = cluster.events.iter().rev().find_map(|(teller, event)| match event {
-            ClusterEvent::LogSegments { segments, .. } if teller.0 == id => Some(segments),
-            _ => None,
-        });
-        last.expect("told at least once").iter().map(|(base, bytes)| (base.0, *bytes)).collect()
+        let last = cluster
+            .events
+            .iter()
+            .rev()
+            .find_map(|(teller, event)| match event {
+                ClusterEvent::LogSegments { segments, .. } if teller.0 == id => Some(segments),
+                _ => None,
+            });
+        last.expect("told at least once")
+            .iter()
+            .map(|(base, bytes)| (base.0, *bytes))
+            .collect()
     }
     let mut cluster = Cluster::new(2);
     let tp = cluster.create_with("t", &[1, 2], |config| config.segment_bytes = 1024);
@@ -257,12 +301,25 @@ fn events_report_the_segments_of_each_replica_after_changes_and_restarts() {
     }
     for id in [1, 2] {
         let segments = told(&cluster, id);
-        assert_eq!(segments.iter().map(|(base, _)| *base).collect::<Vec<_>>(), [0, 2, 4], "broker {id}");
-        assert!(segments[0].1 > 800 && segments[0].1 == segments[1].1, "{segments:?}");
+        assert_eq!(
+            segments.iter().map(|(base, _)| *base).collect::<Vec<_>>(),
+            [0, 2, 4],
+            "broker {id}"
+        );
+        assert!(
+            segments[0].1 > 800 && segments[0].1 == segments[1].1,
+            "{segments:?}"
+        );
     }
-    let tellings =
-        cluster.events.iter().filter(|(_, event)| matches!(event, ClusterEvent::LogSegments { .. })).count();
-    assert!(tellings < 12, "told when they change, not with each batch: {tellings}");
+    let tellings = cluster
+        .events
+        .iter()
+        .filter(|(_, event)| matches!(event, ClusterEvent::LogSegments { .. }))
+        .count();
+    assert!(
+        tellings < 12,
+        "told when they change, not with each batch: {tellings}"
+    );
     cluster.crash(BrokerId(2));
     cluster.events.clear();
     cluster.start(BrokerId(2));
@@ -276,10 +333,18 @@ fn the_log_directory_has_the_size_that_the_host_measured() {
     let mut sizes = || {
         let request = DescribeLogDirsRequest::default().with_topics(None);
         let asked = cluster.send(1, 4, request);
-        let Some(Response::DescribeLogDirs(answer)) = cluster.reply(asked, 4) else { panic!("no answer") };
-        let space = Space { total_bytes: 1000, usable_bytes: 400 };
+        let Some(Response::DescribeLogDirs(answer)) = cluster.reply(asked, 4) else {
+            panic!("no answer")
+        };
+        let space = Space {
+            total_bytes: 1000,
+            usable_bytes: 400,
+        };
         cluster.with(BrokerId(1), |manager, _| manager.set_space(space));
-        (answer.results[0].total_bytes, answer.results[0].usable_bytes)
+        (
+            answer.results[0].total_bytes,
+            answer.results[0].usable_bytes,
+        )
     };
     assert_eq!(sizes(), (4 << 30, 4 << 30));
     assert_eq!(sizes(), (1000, 400));

@@ -18,7 +18,10 @@ fn a_lagging_follower_leaves_the_isr_and_waiting_produces_are_answered() {
     request.timeout_ms = 10_000;
     let token = cluster.send(1, 9, request);
     cluster.run_for(2_000);
-    assert_eq!((isr(&cluster, &tp), cluster.produced(token)), (vec![1, 2, 3], None));
+    assert_eq!(
+        (isr(&cluster, &tp), cluster.produced(token)),
+        (vec![1, 2, 3], None)
+    );
     cluster.run_for(3_000);
     assert_eq!(isr(&cluster, &tp), [1, 2]);
     assert_eq!(cluster.produced(token).unwrap().error_code, 0);
@@ -92,14 +95,21 @@ fn while_a_shrink_is_undecided_the_high_watermark_waits_for_the_larger_isr() {
     cluster.produce_and_wait(1, &tp, 1, &["a"]);
     cluster.run_for(10_000);
     assert!(cluster.alter_partitions.len() > 50, "asked again and again");
-    assert_eq!((isr(&cluster, &tp), cluster.status(1, &tp).high_watermark), (vec![1, 2], Offset(0)));
+    assert_eq!(
+        (isr(&cluster, &tp), cluster.status(1, &tp).high_watermark),
+        (vec![1, 2], Offset(0))
+    );
     cluster.controller_error = None;
     cluster.run_for(100);
-    assert_eq!((isr(&cluster, &tp), cluster.status(1, &tp).high_watermark), (vec![1], Offset(1)));
+    assert_eq!(
+        (isr(&cluster, &tp), cluster.status(1, &tp).high_watermark),
+        (vec![1], Offset(1))
+    );
 }
 
 #[test]
-fn while_an_expansion_is_undecided_the_high_watermark_waits_for_the_newcomer_and_min_isr_does_not_count_it() {
+fn while_an_expansion_is_undecided_the_high_watermark_waits_for_the_newcomer_and_min_isr_does_not_count_it()
+ {
     let mut cluster = Cluster::new(2);
     let tp = cluster.create("t", &[1, 2], 2);
     cluster.controller_error = Some(ErrorCode::NotController);
@@ -123,11 +133,21 @@ fn a_newcomer_whose_place_in_the_isr_is_uncertain_is_waited_for_as_if_it_had_it(
     cluster.elect(&tp, Some(1), &[1]);
     cluster.run_for(50);
     assert_eq!(isr(&cluster, &tp), [1]);
-    assert_eq!(cluster.specs[&log_of(&tp)].isr.len(), 2, "the controller has decided");
+    assert_eq!(
+        cluster.specs[&log_of(&tp)].isr.len(),
+        2,
+        "the controller has decided"
+    );
     cluster.set_cut(1, 2, true);
     let token = cluster.send(1, 9, produce_request(&tp, -1, 60_000, batch_of(&["a"])));
     cluster.run_for(20_000);
-    assert_eq!((cluster.produced(token), cluster.status(1, &tp).high_watermark), (None, Offset(0)));
+    assert_eq!(
+        (
+            cluster.produced(token),
+            cluster.status(1, &tp).high_watermark
+        ),
+        (None, Offset(0))
+    );
 }
 
 #[test]
@@ -138,7 +158,10 @@ fn an_isr_change_takes_effect_with_the_controllers_response() {
     cluster.metadata_held = true;
     cluster.run_for(15);
     let status = cluster.status(1, &tp);
-    assert_eq!((status.isr.len(), status.partition_epoch), (2, PartitionEpoch(2)));
+    assert_eq!(
+        (status.isr.len(), status.partition_epoch),
+        (2, PartitionEpoch(2))
+    );
     // The metadata log catches up, and says the same.
     cluster.publish(log_of(&tp));
     assert_eq!(cluster.status(1, &tp), status);
@@ -167,9 +190,14 @@ fn a_fenced_broker_is_not_proposed_for_the_isr() {
     let mut cluster = Cluster::new(2);
     let tp = cluster.create("t", &[1, 2], 1);
     let all = cluster.ids();
-    cluster.with(BrokerId(1), |manager, turn| manager.set_live_brokers(turn, Vec::new()));
+    cluster.with(BrokerId(1), |manager, turn| {
+        manager.set_live_brokers(turn, Vec::new())
+    });
     cluster.elect(&tp, Some(1), &[1]);
     cluster.run_for(1_000);
-    assert_eq!((isr(&cluster, &tp), cluster.alter_partitions.len()), (vec![1], 0));
+    assert_eq!(
+        (isr(&cluster, &tp), cluster.alter_partitions.len()),
+        (vec![1], 0)
+    );
     assert_eq!(all.len(), 2);
 }

@@ -30,7 +30,15 @@ impl Run {
         let tp = cluster.create("t", &[1, 2, 3], 2);
         cluster.run_for(50);
         let (produces, fetches) = (Vec::new(), Vec::new());
-        Run { cluster, rng, tp, produces, fetches, consumed: BTreeMap::new(), next_offset: 0 }
+        Run {
+            cluster,
+            rng,
+            tp,
+            produces,
+            fetches,
+            consumed: BTreeMap::new(),
+            next_offset: 0,
+        }
     }
 
     fn go(&mut self) {
@@ -71,7 +79,9 @@ impl Run {
     fn produce(&mut self, step: usize) {
         let Some(leader) = self.leader() else { return };
         let value = format!("v{step}");
-        let token = self.cluster.produce(leader, &self.tp, -1, batch_of(&[&value]));
+        let token = self
+            .cluster
+            .produce(leader, &self.tp, -1, batch_of(&[&value]));
         self.produces.push((token, value));
     }
 
@@ -86,7 +96,12 @@ impl Run {
     fn crash(&mut self, id: i32) {
         self.cluster.crash(BrokerId(id));
         self.change(|spec, up| {
-            let rest: Vec<BrokerId> = spec.isr.iter().copied().filter(|member| up.contains(member)).collect();
+            let rest: Vec<BrokerId> = spec
+                .isr
+                .iter()
+                .copied()
+                .filter(|member| up.contains(member))
+                .collect();
             if !rest.is_empty() {
                 spec.isr = rest;
             }
@@ -131,12 +146,18 @@ impl Run {
                 self.fetches.push((token, offset));
                 continue;
             };
-            let records = response.responses[0].partitions[0].records.clone().unwrap_or_default();
+            let records = response.responses[0].partitions[0]
+                .records
+                .clone()
+                .unwrap_or_default();
             for entry in batch::batches(&records) {
                 let (_, range) = entry.unwrap();
                 for record in decode_records(&records.slice(range)).unwrap() {
                     let value = String::from_utf8(record.value.unwrap().to_vec()).unwrap();
-                    let known = self.consumed.entry(record.offset.0).or_insert_with(|| value.clone());
+                    let known = self
+                        .consumed
+                        .entry(record.offset.0)
+                        .or_insert_with(|| value.clone());
                     assert_eq!(*known, value, "offset {} has changed", record.offset);
                     self.next_offset = self.next_offset.max(record.offset.0 + 1);
                 }
@@ -160,7 +181,9 @@ impl Run {
         let leader = self.leader().expect("a leader");
         // The first attempts may fail because of storage faults that no write has hit yet.
         let progress = (0..6).any(|_| {
-            let token = self.cluster.produce(leader, &self.tp, -1, batch_of(&["last"]));
+            let token = self
+                .cluster
+                .produce(leader, &self.tp, -1, batch_of(&["last"]));
             self.cluster.run_for(2_000);
             self.cluster.produced(token).expect("an answer").error_code == 0
         });
@@ -172,7 +195,11 @@ impl Run {
         }
         for id in 1..=3 {
             let status = self.cluster.status(id, &self.tp);
-            assert_eq!((status.isr.len(), status.durable_end.0 as usize), (3, stored.len()), "{status:?}");
+            assert_eq!(
+                (status.isr.len(), status.durable_end.0 as usize),
+                (3, stored.len()),
+                "{status:?}"
+            );
         }
         for (token, value) in &self.produces {
             let acknowledged = match self.cluster.reply(*token, 9) {
@@ -183,20 +210,34 @@ impl Run {
                 _ => None,
             };
             if let Some(offset) = acknowledged {
-                assert_eq!(stored.get(offset as usize), Some(value), "acknowledged at {offset}");
+                assert_eq!(
+                    stored.get(offset as usize),
+                    Some(value),
+                    "acknowledged at {offset}"
+                );
             }
             assert!(stored.iter().filter(|found| *found == value).count() <= 1);
         }
         for (offset, value) in &self.consumed {
-            assert_eq!(stored.get(*offset as usize), Some(value), "consumed at {offset}");
+            assert_eq!(
+                stored.get(*offset as usize),
+                Some(value),
+                "consumed at {offset}"
+            );
         }
     }
 }
 
 #[test]
 fn nothing_acknowledged_is_lost_and_nothing_consumed_changes() {
-    let seeds = std::env::var("TABMQ_SEEDS").ok().and_then(|n| n.parse().ok()).unwrap_or(60);
-    let first = std::env::var("TABMQ_SEED").ok().and_then(|n| n.parse().ok()).unwrap_or(0);
+    let seeds = std::env::var("TABMQ_SEEDS")
+        .ok()
+        .and_then(|n| n.parse().ok())
+        .unwrap_or(60);
+    let first = std::env::var("TABMQ_SEED")
+        .ok()
+        .and_then(|n| n.parse().ok())
+        .unwrap_or(0);
     for seed in first..first + seeds {
         eprintln!("TABMQ_SEED={seed} TABMQ_SEEDS=1 cargo test --lib replica::tests::surviving");
         Run::new(seed).go();

@@ -56,7 +56,9 @@ pub(crate) struct Acks<A: Answer> {
 
 impl<A: Answer> Default for Acks<A> {
     fn default() -> Self {
-        Self { parked: Purgatory::default() }
+        Self {
+            parked: Purgatory::default(),
+        }
     }
 }
 
@@ -66,11 +68,19 @@ impl<A: Answer> Acks<A> {
         &mut self,
         replicas: &Replicas,
         turn: &mut Turn<'_>,
-        Awaited { answer, acks_all, pending }: Awaited<A>,
+        Awaited {
+            answer,
+            acks_all,
+            pending,
+        }: Awaited<A>,
         deadline: Instant,
     ) {
         // While this broker is suspended it appends nothing, so nothing is pending.
-        let mut awaited = Parked { answer, acks_all, pending: SortedMap::new() };
+        let mut awaited = Parked {
+            answer,
+            acks_all,
+            pending: SortedMap::new(),
+        };
         for append in pending {
             if append.waits(replicas, acks_all, &mut awaited.answer) {
                 awaited.pending.entry(append.log).or_default().push(append);
@@ -90,8 +100,12 @@ impl<A: Answer> Acks<A> {
             return;
         }
         for id in self.parked.watchers(log) {
-            let Some(awaited) = self.parked.operation_mut(id) else { continue };
-            let Some(appends) = awaited.pending.get_mut(&log) else { continue };
+            let Some(awaited) = self.parked.operation_mut(id) else {
+                continue;
+            };
+            let Some(appends) = awaited.pending.get_mut(&log) else {
+                continue;
+            };
             appends.retain(|append| append.waits(replicas, awaited.acks_all, &mut awaited.answer));
             if appends.is_empty() {
                 awaited.pending.remove(&log);
@@ -111,7 +125,12 @@ impl<A: Answer> Acks<A> {
 
     /// Answers the requests whose timeout is over.
     pub(crate) fn expire(&mut self, replicas: &Replicas, turn: &mut Turn<'_>) {
-        while let Some(Parked { mut answer, pending, .. }) = self.parked.pop_due(turn.now) {
+        while let Some(Parked {
+            mut answer,
+            pending,
+            ..
+        }) = self.parked.pop_due(turn.now)
+        {
             for append in pending.into_values().flatten() {
                 answer.fail(&append.place, ErrorCode::RequestTimedOut);
             }
@@ -127,7 +146,12 @@ impl<A: Answer> Acks<A> {
 
 impl<Place> PendingAppend<Place> {
     /// True until the append is decided. If it has failed, the answer gets its error.
-    fn waits(&self, replicas: &Replicas, acks_all: bool, answer: &mut impl Answer<Place = Place>) -> bool {
+    fn waits(
+        &self,
+        replicas: &Replicas,
+        acks_all: bool,
+        answer: &mut impl Answer<Place = Place>,
+    ) -> bool {
         let outcome = match replicas.partitions.get(&self.log) {
             Some(partition) => partition.acknowledgement(self.required, self.epoch, acks_all),
             None => Some(Err(ErrorCode::NotLeaderOrFollower)),

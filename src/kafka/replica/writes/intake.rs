@@ -63,9 +63,12 @@ impl Intake {
         for topic in &mut request.topic_data {
             for data in &mut topic.partition_data {
                 let found = match request.acks {
-                    -1..=1 => {
-                        replicas.directory.resolve(by_id(version), &topic.name, topic.topic_id, data.index)
-                    }
+                    -1..=1 => replicas.directory.resolve(
+                        by_id(version),
+                        &topic.name,
+                        topic.topic_id,
+                        data.index,
+                    ),
                     _ => Err(ErrorCode::InvalidRequiredAcks),
                 };
                 received.push(found.map(|(log, _)| (log, data.records.take().unwrap_or_default())));
@@ -89,16 +92,27 @@ impl Intake {
     }
 
     /// Checks batches until `budget`, in bytes of work, is used up. True if all are checked.
-    pub(crate) fn check(&mut self, replicas: &Replicas, turn: &Turn<'_>, budget: &mut usize) -> bool {
+    pub(crate) fn check(
+        &mut self,
+        replicas: &Replicas,
+        turn: &Turn<'_>,
+        budget: &mut usize,
+    ) -> bool {
         while let Some(received) = self.received.get(self.batches.len()).cloned() {
             if *budget == 0 {
                 return false;
             }
-            let (meter, bytes) = (Meter::start(), received.as_ref().map_or(0, |(_, records)| records.len()));
+            let (meter, bytes) = (
+                Meter::start(),
+                received.as_ref().map_or(0, |(_, records)| records.len()),
+            );
             let batch = received
                 .map_err(Refusal::from)
                 .and_then(|(log, records)| self.check_one(replicas, turn, log, records));
-            self.record_errors += batch.as_ref().err().map_or(0, |refusal| refusal.records.len());
+            self.record_errors += batch
+                .as_ref()
+                .err()
+                .map_or(0, |refusal| refusal.records.len());
             self.batches.push(batch);
             *budget = budget.saturating_sub(bytes.saturating_add(meter.work()));
         }
@@ -125,7 +139,8 @@ impl Intake {
         let partition = partition.ok_or(ErrorCode::NotLeaderOrFollower)?;
         let listed_max = RECORD_ERRORS_MAX.saturating_sub(self.record_errors);
         record_errors::check(&records, partition, turn, listed_max).map_err(refused)?;
-        let stored = as_stored(&partition.config, &records).map_err(|error| refused(broken(error)))?;
+        let stored =
+            as_stored(&partition.config, &records).map_err(|error| refused(broken(error)))?;
         if let Some(size) = stored.as_ref().map(Bytes::len) {
             if size > partition.config.max_message_bytes {
                 return Err(too_large(size, partition.config.max_message_bytes));
@@ -138,7 +153,11 @@ impl Intake {
             }
             self.stored_bytes += size;
         }
-        Ok(Checked { log, records, stored })
+        Ok(Checked {
+            log,
+            records,
+            stored,
+        })
     }
 }
 
@@ -149,8 +168,15 @@ pub(crate) fn by_id(version: i16) -> bool {
 
 /// The refusal of a batch of `size` bytes, where its topic takes `max`.
 pub(crate) fn too_large(size: usize, max: usize) -> Refusal {
-    let limit = if max < BATCH_BYTES_MAX { "max.message.bytes" } else { "the limit for any batch" };
-    Refusal::new(ErrorCode::MessageTooLarge, format!("The record batch has {size} bytes; {limit} is {max}."))
+    let limit = if max < BATCH_BYTES_MAX {
+        "max.message.bytes"
+    } else {
+        "the limit for any batch"
+    };
+    Refusal::new(
+        ErrorCode::MessageTooLarge,
+        format!("The record batch has {size} bytes; {limit} is {max}."),
+    )
 }
 
 /// Clears the flag "log append time" that a producer has set in its batch. As in Kafka the flag is an error only if the
@@ -179,7 +205,9 @@ fn as_stored(config: &TopicConfig, checked: &CheckedRecords) -> Result<Option<By
     let recompressed = match config.compression {
         // A batch that is too large before recompression is left to the log, which refuses it: Kafka checks the
         // size before and after.
-        Some(codec) if header.compression() != Some(codec) && batch.len() <= config.max_message_bytes => {
+        Some(codec)
+            if header.compression() != Some(codec) && batch.len() <= config.max_message_bytes =>
+        {
             Some(recompress(batch, codec)?)
         }
         _ => None,
@@ -195,7 +223,8 @@ fn as_stored(config: &TopicConfig, checked: &CheckedRecords) -> Result<Option<By
 /// The one batch, of magic 2, that a request must have for each partition. (`ProduceRequest`.)
 fn only_batch(records: &Bytes, version: i16) -> Result<BatchHeader, Refusal> {
     let one = || {
-        let message = format!("Produce requests with version {version} must have exactly one record batch.");
+        let message =
+            format!("Produce requests with version {version} must have exactly one record batch.");
         Refusal::new(ErrorCode::InvalidRecord, message)
     };
     if records.is_empty() {
@@ -222,13 +251,22 @@ fn only_batch(records: &Bytes, version: i16) -> Result<BatchHeader, Refusal> {
 
 /// Kafka's checks of a produced batch: base offset 0, the producer's own timestamps, and no control batch.
 /// (`UnifiedLog.analyzeAndValidateRecords`, `LogValidator`.)
-fn check_records(header: &BatchHeader, records: &Bytes, version: i16) -> Result<CheckedRecords, Refusal> {
+fn check_records(
+    header: &BatchHeader,
+    records: &Bytes,
+    version: i16,
+) -> Result<CheckedRecords, Refusal> {
     let invalid = |message: String| Refusal::new(ErrorCode::InvalidRecord, message);
     if header.is_control() {
-        return Err(invalid("Clients are not allowed to write control records.".to_owned()));
+        return Err(invalid(
+            "Clients are not allowed to write control records.".to_owned(),
+        ));
     }
     if header.base_offset != Offset::ZERO {
-        return Err(invalid(format!("The batch's base offset is to be 0, it is {}.", header.base_offset)));
+        return Err(invalid(format!(
+            "The batch's base offset is to be 0, it is {}.",
+            header.base_offset
+        )));
     }
     if header.is_log_append_time() {
         let message = "Producers may not set the timestamp type to LogAppendTime.".to_owned();
@@ -253,6 +291,9 @@ fn broken(error: BatchError) -> Refusal {
 
 /// True if the batch claims more bytes than there are.
 fn is_incomplete(records: &[u8]) -> bool {
-    let length = records.get(8..12).and_then(|bytes| bytes.try_into().ok()).map(i32::from_be_bytes);
+    let length = records
+        .get(8..12)
+        .and_then(|bytes| bytes.try_into().ok())
+        .map(i32::from_be_bytes);
     length.is_none_or(|length| i64::from(length) + 12 > records.len() as i64)
 }

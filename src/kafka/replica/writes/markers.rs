@@ -60,25 +60,37 @@ impl Markers {
         let mut response = WriteTxnMarkersResponse::default();
         let mut pending = Vec::new();
         for (marker_at, asked) in request.markers.iter().enumerate() {
-            let marker =
-                TxnMarker { commit: asked.transaction_result, coordinator_epoch: asked.coordinator_epoch };
-            let producer = (ProducerId(asked.producer_id.0), ProducerEpoch(asked.producer_epoch));
+            let marker = TxnMarker {
+                commit: asked.transaction_result,
+                coordinator_epoch: asked.coordinator_epoch,
+            };
+            let producer = (
+                ProducerId(asked.producer_id.0),
+                ProducerEpoch(asked.producer_epoch),
+            );
             let raises_epoch = asked.transaction_version >= EPOCH_PER_TRANSACTION;
             let mut result = WritableTxnMarkerResult::default().with_producer_id(asked.producer_id);
             for (topic_at, topic) in asked.topics.iter().enumerate() {
                 let mut partitions = Vec::new();
                 for (partition_at, index) in topic.partition_indexes.iter().enumerate() {
                     let log = replicas.directory.named(&topic.name, *index);
-                    let written =
-                        log.and_then(|log| write(replicas, turn, log, producer, marker, raises_epoch));
+                    let written = log
+                        .and_then(|log| write(replicas, turn, log, producer, marker, raises_epoch));
                     partitions.push(
                         WritableTxnMarkerPartitionResult::default()
                             .with_partition_index(*index)
-                            .with_error_code(written.as_ref().err().map_or(0, |error| error.code())),
+                            .with_error_code(
+                                written.as_ref().err().map_or(0, |error| error.code()),
+                            ),
                     );
                     pending.extend(written.map(|(log, required, epoch)| {
                         let place = (marker_at, topic_at, partition_at);
-                        PendingAppend { place, log, required, epoch }
+                        PendingAppend {
+                            place,
+                            log,
+                            required,
+                            epoch,
+                        }
                     }));
                 }
                 let topic = WritableTxnMarkerTopicResult::default().with_name(topic.name.clone());
@@ -87,21 +99,53 @@ impl Markers {
             response.markers.push(result);
         }
         let deadline = turn.now + replicas.config.request_timeout();
-        let answer = MarkersAnswer { token: call.token, response };
-        self.complete_or_park(replicas, turn, Awaited { answer, acks_all: true, pending }, deadline);
+        let answer = MarkersAnswer {
+            token: call.token,
+            response,
+        };
+        self.complete_or_park(
+            replicas,
+            turn,
+            Awaited {
+                answer,
+                acks_all: true,
+                pending,
+            },
+            deadline,
+        );
     }
 }
 
 /// See `StaleTransactions`. `None` if there is none.
-pub(crate) fn abort_stale(replicas: &mut Replicas, turn: &mut Turn<'_>, next: &Unverified) -> Option<()> {
+pub(crate) fn abort_stale(
+    replicas: &mut Replicas,
+    turn: &mut Turn<'_>,
+    next: &Unverified,
+) -> Option<()> {
     let (id, epoch) = next.producer;
-    let partition = replicas.named(&next.tp).filter(|partition| partition.leading().is_some())?;
-    let known = partition.log.producers().producer(id).filter(|known| known.epoch < epoch)?;
+    let partition = replicas
+        .named(&next.tp)
+        .filter(|partition| partition.leading().is_some())?;
+    let known = partition
+        .log
+        .producers()
+        .producer(id)
+        .filter(|known| known.epoch < epoch)?;
     let (log, first, producer) = (partition.id, known.txn_start?, (id, known.epoch));
-    let coordinator_epoch = known.last_marker.map_or(0, |marker| marker.coordinator_epoch);
-    let abort = TxnMarker { commit: false, coordinator_epoch };
+    let coordinator_epoch = known
+        .last_marker
+        .map_or(0, |marker| marker.coordinator_epoch);
+    let abort = TxnMarker {
+        commit: false,
+        coordinator_epoch,
+    };
     if let Ok((_, end, epoch)) = write(replicas, turn, log, producer, abort, false) {
-        replicas.partitions.get_mut(&log)?.damage.stale.push((epoch, first..end.plus(-1)));
+        replicas
+            .partitions
+            .get_mut(&log)?
+            .damage
+            .stale
+            .push((epoch, first..end.plus(-1)));
     }
     Some(())
 }
@@ -129,9 +173,18 @@ fn write(
     let appended = append(replicas, turn, log, NewRecords::Unchecked(&batch), true);
     let appended = appended.map_err(|refusal| refusal.code)?;
     let end = appended.info.last_offset.plus(1);
-    if let Some(partition) = replicas.partitions.get(&log).filter(|found| is_internal(&found.tp.topic)) {
+    if let Some(partition) = replicas
+        .partitions
+        .get(&log)
+        .filter(|found| is_internal(&found.tp.topic))
+    {
         let tp = partition.tp.clone();
-        replicas.markers_written.push(MarkerWritten { tp, end, producer_id: id, commit: marker.commit });
+        replicas.markers_written.push(MarkerWritten {
+            tp,
+            end,
+            producer_id: id,
+            commit: marker.commit,
+        });
     }
     Ok((log, end, appended.epoch))
 }

@@ -43,7 +43,8 @@ impl Pacing {
 
     /// Begins a step. Call `next_result` and `next_produce` until they return `None`.
     pub(crate) fn renew(&mut self) {
-        (self.new_budget, self.waiting_budget, self.storage_budget) = (STEP_BYTES, STEP_BYTES, STEP_BYTES);
+        (self.new_budget, self.waiting_budget, self.storage_budget) =
+            (STEP_BYTES, STEP_BYTES, STEP_BYTES);
         self.next_step = None;
     }
 
@@ -63,7 +64,9 @@ impl Pacing {
         if !is_behind && intake.check(replicas, turn, &mut self.new_budget) {
             return Some(intake);
         }
-        intake.logs().for_each(|log| *self.batches.entry(log).or_default() += 1);
+        intake
+            .logs()
+            .for_each(|log| *self.batches.entry(log).or_default() += 1);
         self.produces.push_back(intake);
         self.next_step.get_or_insert(turn.now + PAUSE);
         None
@@ -71,7 +74,11 @@ impl Pacing {
 
     /// The oldest waiting Produce, if this step can check the rest of it.
     pub(crate) fn next_produce(&mut self, replicas: &Replicas, turn: &Turn<'_>) -> Option<Intake> {
-        if !self.produces.front_mut()?.check(replicas, turn, &mut self.waiting_budget) {
+        if !self
+            .produces
+            .front_mut()?
+            .check(replicas, turn, &mut self.waiting_budget)
+        {
             self.next_step.get_or_insert(turn.now + PAUSE);
             return None;
         }

@@ -60,24 +60,44 @@ pub(crate) struct Appended {
 impl Produces {
     /// Appends the batches of a Produce, all of which are checked.
     pub(crate) fn serve(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, intake: Intake) {
-        let Intake { token, version, request, verified, batches, .. } = intake;
+        let Intake {
+            token,
+            version,
+            request,
+            verified,
+            batches,
+            ..
+        } = intake;
         let acks_all = request.acks == -1;
         let mut batches = batches.into_iter();
         let mut pending = Vec::new();
         let mut responses = Vec::new();
         for (topic_at, topic) in request.topic_data.into_iter().enumerate() {
             let mut partitions = Vec::new();
-            for (partition_at, (data, batch)) in
-                topic.partition_data.into_iter().zip(&mut batches).enumerate()
+            for (partition_at, (data, batch)) in topic
+                .partition_data
+                .into_iter()
+                .zip(&mut batches)
+                .enumerate()
             {
                 let response = PartitionProduceResponse::default().with_index(data.index);
-                let outcome =
-                    batch.and_then(|batch| append_checked(replicas, turn, batch, &verified, acks_all));
+                let outcome = batch
+                    .and_then(|batch| append_checked(replicas, turn, batch, &verified, acks_all));
                 partitions.push(match outcome {
-                    Ok(Appended { log, epoch, log_start, info }) => {
+                    Ok(Appended {
+                        log,
+                        epoch,
+                        log_start,
+                        info,
+                    }) => {
                         let required = info.last_offset.plus(1);
                         let place = (topic_at, partition_at);
-                        pending.push(PendingAppend { place, log, required, epoch });
+                        pending.push(PendingAppend {
+                            place,
+                            log,
+                            required,
+                            epoch,
+                        });
                         response
                             .with_base_offset(info.first_offset.0)
                             .with_log_append_time_ms(info.log_append_time.unwrap_or(-1))
@@ -88,7 +108,9 @@ impl Produces {
                         .with_log_start_offset(refusal.log_start.map_or(-1, |start| start.0))
                         .with_error_code(refusal.code.code())
                         .with_error_message(refusal.message.map(StrBytes::from_string))
-                        .with_record_errors(refusal.records.into_iter().map(record_error).collect()),
+                        .with_record_errors(
+                            refusal.records.into_iter().map(record_error).collect(),
+                        ),
                 });
             }
             responses.push(
@@ -100,11 +122,26 @@ impl Produces {
         }
         let response = ProduceResponse::default().with_responses(responses);
         if request.acks == 0 {
-            turn.fx.replies.push_back((token, unacknowledged(&response)));
+            turn.fx
+                .replies
+                .push_back((token, unacknowledged(&response)));
         } else {
             let deadline = turn.now + Duration::from_millis(request.timeout_ms.max(0) as u64);
-            let answer = ProduceAnswer { token, version, response };
-            self.complete_or_park(replicas, turn, Awaited { answer, acks_all, pending }, deadline);
+            let answer = ProduceAnswer {
+                token,
+                version,
+                response,
+            };
+            self.complete_or_park(
+                replicas,
+                turn,
+                Awaited {
+                    answer,
+                    acks_all,
+                    pending,
+                },
+                deadline,
+            );
         }
     }
 }
@@ -117,8 +154,12 @@ pub(crate) fn append_as_leader(
     records: &Bytes,
     acks_all: bool,
 ) -> Result<Offset, ErrorCode> {
-    let log = replicas.directory.log_id(tp).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-    let appended = append(replicas, turn, log, records.into(), acks_all).map_err(|refusal| refusal.code)?;
+    let log = replicas
+        .directory
+        .log_id(tp)
+        .ok_or(ErrorCode::UnknownTopicOrPartition)?;
+    let appended =
+        append(replicas, turn, log, records.into(), acks_all).map_err(|refusal| refusal.code)?;
     Ok(appended.info.last_offset.plus(1))
 }
 
@@ -126,18 +167,32 @@ pub(crate) fn append_as_leader(
 fn append_checked(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,
-    Checked { log, records: checked, stored }: Checked,
+    Checked {
+        log,
+        records: checked,
+        stored,
+    }: Checked,
     verified: &Verified,
     acks_all: bool,
 ) -> Result<Appended, Refusal> {
-    let partition = replicas.partitions.get(&log).ok_or(ErrorCode::NotLeaderOrFollower)?;
+    let partition = replicas
+        .partitions
+        .get(&log)
+        .ok_or(ErrorCode::NotLeaderOrFollower)?;
     let log_start = Some(partition.log.log_start_offset());
     let header = &checked.header;
     if let Some(id) = header.producer_id.filter(|_| header.is_transactional()) {
-        transactions::check(partition, id, header.producer_epoch, verified.get(&partition.tp))
-            .map_err(|error| Refusal::from(error).with_log_start(log_start))?;
+        transactions::check(
+            partition,
+            id,
+            header.producer_epoch,
+            verified.get(&partition.tp),
+        )
+        .map_err(|error| Refusal::from(error).with_log_start(log_start))?;
     }
-    let records = stored.as_ref().map_or(NewRecords::Checked(&checked), NewRecords::Unchecked);
+    let records = stored
+        .as_ref()
+        .map_or(NewRecords::Checked(&checked), NewRecords::Unchecked);
     let appended = append(replicas, turn, log, records, acks_all)
         .map_err(|refusal| refusal.with_log_start(log_start))?;
     if !appended.info.duplicate {
@@ -157,20 +212,41 @@ pub(crate) fn append(
     if replicas.suspended {
         return Err(ErrorCode::NotLeaderOrFollower.into());
     }
-    if replicas.partitions.get(&log).is_some_and(|it| leader_refuses(replicas, it, records.bytes())) {
+    if replicas
+        .partitions
+        .get(&log)
+        .is_some_and(|it| leader_refuses(replicas, it, records.bytes()))
+    {
         let message = replicas.storage_full_message.clone();
-        return Err(Refusal { message, ..ErrorCode::KafkaStorageError.into() });
+        return Err(Refusal {
+            message,
+            ..ErrorCode::KafkaStorageError.into()
+        });
     }
-    let partition = replicas.partitions.get_mut(&log).ok_or(ErrorCode::NotLeaderOrFollower)?;
-    let info = partition.append_as_leader(turn.date(), records, acks_all).map_err(refusal)?;
+    let partition = replicas
+        .partitions
+        .get_mut(&log)
+        .ok_or(ErrorCode::NotLeaderOrFollower)?;
+    let info = partition
+        .append_as_leader(turn.date(), records, acks_all)
+        .map_err(refusal)?;
     if let Some(base) = info.rolled {
         let (topic, partition) = (partition.tp.topic.clone(), partition.tp.partition);
-        turn.fx.event(ClusterEvent::SegmentRolled { topic, partition, base });
+        turn.fx.event(ClusterEvent::SegmentRolled {
+            topic,
+            partition,
+            base,
+        });
     }
     replicas.ios.submit_log(turn, partition);
     replicas.touched.insert(log);
     let (epoch, log_start) = (partition.leader_epoch, partition.log.log_start_offset());
-    Ok(Appended { log, epoch, log_start, info })
+    Ok(Appended {
+        log,
+        epoch,
+        log_start,
+        info,
+    })
 }
 
 /// Adds the current leader to each NOT_LEADER_OR_FOLLOWER (KIP-951).
@@ -180,13 +256,19 @@ fn name_leaders(directory: &Directory, version: i16, response: &mut ProduceRespo
             if partition.error_code != ErrorCode::NotLeaderOrFollower.code() {
                 continue;
             }
-            let found = directory.resolve(by_id(version), &topic.name, topic.topic_id, partition.index);
-            let Some((leader, epoch)) = found.ok().and_then(|(_, known)| known.leader()) else { continue };
+            let found =
+                directory.resolve(by_id(version), &topic.name, topic.topic_id, partition.index);
+            let Some((leader, epoch)) = found.ok().and_then(|(_, known)| known.leader()) else {
+                continue;
+            };
             partition.current_leader = LeaderIdAndEpoch::default()
                 .with_leader_id(messages::BrokerId(leader.0))
                 .with_leader_epoch(epoch.0);
             if let Some(endpoint) = directory.endpoint(leader)
-                && !response.node_endpoints.iter().any(|known| known.node_id.0 == leader.0)
+                && !response
+                    .node_endpoints
+                    .iter()
+                    .any(|known| known.node_id.0 == leader.0)
             {
                 response.node_endpoints.push(
                     messages::produce_response::NodeEndpoint::default()
@@ -221,8 +303,14 @@ impl Answer for ProduceAnswer {
 
 /// The reply for acks=0: none, or on an error the end of the connection.
 fn unacknowledged(response: &ProduceResponse) -> Reply {
-    let partitions = response.responses.iter().flat_map(|topic| &topic.partition_responses);
-    match partitions.map(|p| p.error_code).find_map(ErrorCode::try_from_code) {
+    let partitions = response
+        .responses
+        .iter()
+        .flat_map(|topic| &topic.partition_responses);
+    match partitions
+        .map(|p| p.error_code)
+        .find_map(ErrorCode::try_from_code)
+    {
         Some(error) => Reply::Close(error),
         None => Reply::None,
     }
@@ -239,30 +327,49 @@ fn refusal(refusal: AppendRefusal) -> Refusal {
         AppendError::RecordTooLarge { size, max } => return too_large(size, max),
         AppendError::RecordListTooLarge { size, max } => (
             ErrorCode::RecordListTooLarge,
-            Some(format!("The record batches have {size} bytes; segment.bytes is {max}.")),
+            Some(format!(
+                "The record batches have {size} bytes; segment.bytes is {max}."
+            )),
         ),
-        AppendError::OutOfOrderSequence { producer_id, expected, got } => (
+        AppendError::OutOfOrderSequence {
+            producer_id,
+            expected,
+            got,
+        } => (
             ErrorCode::OutOfOrderSequenceNumber,
             Some(format!(
                 "Producer {producer_id} sent sequence {got}; expected was {}.",
                 expected.unwrap_or(0)
             )),
         ),
-        AppendError::InvalidProducerEpoch { producer_id, current, got } => (
+        AppendError::InvalidProducerEpoch {
+            producer_id,
+            current,
+            got,
+        } => (
             ErrorCode::InvalidProducerEpoch,
-            Some(format!("Producer {producer_id} sent epoch {got}; the current one is {current}.")),
+            Some(format!(
+                "Producer {producer_id} sent epoch {got}; the current one is {current}."
+            )),
         ),
         AppendError::NotInTransaction { producer_id } => (
             ErrorCode::InvalidTxnState,
-            Some(format!("Producer {producer_id} has an open transaction; the batch does not belong to it.")),
+            Some(format!(
+                "Producer {producer_id} has an open transaction; the batch does not belong to it."
+            )),
         ),
         AppendError::CoordinatorFenced { .. } => (ErrorCode::TransactionCoordinatorFenced, None),
         AppendError::OffsetsNotContiguous { .. } => (ErrorCode::UnknownServerError, None),
         AppendError::EpochWentBack { .. } => (ErrorCode::NotLeaderOrFollower, None),
-        AppendError::StorageFailed | AppendError::Truncating => (ErrorCode::KafkaStorageError, None),
+        AppendError::StorageFailed | AppendError::Truncating => {
+            (ErrorCode::KafkaStorageError, None)
+        }
         AppendError::Deleted => (ErrorCode::UnknownTopicOrPartition, None),
     };
-    Refusal { message, ..code.into() }
+    Refusal {
+        message,
+        ..code.into()
+    }
 }
 
 fn record_error((at, message): (i32, String)) -> BatchIndexAndErrorMessage {

@@ -29,7 +29,10 @@ pub(crate) struct Refusal {
 impl Refusal {
     /// Refuses the batch as a whole.
     pub(crate) fn new(code: ErrorCode, message: String) -> Self {
-        Refusal { message: Some(message), ..code.into() }
+        Refusal {
+            message: Some(message),
+            ..code.into()
+        }
     }
 
     /// Adds the log start offset if the records or their producer are invalid. Kafka's responses have it only with these
@@ -42,13 +45,21 @@ impl Refusal {
                 | ErrorCode::OutOfOrderSequenceNumber
                 | ErrorCode::InvalidProducerEpoch
         );
-        Refusal { log_start: log_start.filter(|_| is_told), ..self }
+        Refusal {
+            log_start: log_start.filter(|_| is_told),
+            ..self
+        }
     }
 }
 
 impl From<ErrorCode> for Refusal {
     fn from(code: ErrorCode) -> Self {
-        Refusal { code, message: None, records: Vec::new(), log_start: None }
+        Refusal {
+            code,
+            message: None,
+            records: Vec::new(),
+            log_start: None,
+        }
     }
 }
 
@@ -63,8 +74,12 @@ pub(crate) fn check(
     let (oldest, newest) = match config.log_append_time {
         true => (i64::MIN, i64::MAX),
         false => (
-            turn.date().as_timestamp().saturating_sub(config.timestamp_before_max_ms),
-            latest_date(turn).as_timestamp().saturating_add(config.timestamp_after_max_ms),
+            turn.date()
+                .as_timestamp()
+                .saturating_sub(config.timestamp_before_max_ms),
+            latest_date(turn)
+                .as_timestamp()
+                .saturating_add(config.timestamp_after_max_ms),
         ),
     };
     let keyed = checked.all_keyed || !config.compact;
@@ -72,8 +87,9 @@ pub(crate) fn check(
         return Ok(());
     }
     let lacks_key = |record: &Record| config.compact && record.key.is_none();
-    let is_untimely =
-        |record: &Record| record.timestamp != NO_TIMESTAMP && !(oldest..=newest).contains(&record.timestamp);
+    let is_untimely = |record: &Record| {
+        record.timestamp != NO_TIMESTAMP && !(oldest..=newest).contains(&record.timestamp)
+    };
     let error_of = |record: &Record| match lacks_key(record) {
         true => {
             let of = format!("{}-{}", partition.tp.topic, partition.tp.partition);
@@ -86,10 +102,17 @@ pub(crate) fn check(
         ),
     };
     let records = decode_records(checked.batch()).map_err(|error| Refusal::from(error.code()))?;
-    let invalid = || records.iter().zip(0..).filter(|(record, _)| lacks_key(record) || is_untimely(record));
+    let invalid = || {
+        records
+            .iter()
+            .zip(0..)
+            .filter(|(record, _)| lacks_key(record) || is_untimely(record))
+    };
     let untimely = invalid().any(|(record, _)| !lacks_key(record));
-    let errors: Vec<(i32, String)> =
-        invalid().take(listed_max.max(1)).map(|(record, at)| (at, error_of(record))).collect();
+    let errors: Vec<(i32, String)> = invalid()
+        .take(listed_max.max(1))
+        .map(|(record, at)| (at, error_of(record)))
+        .collect();
     if errors.is_empty() {
         return Ok(());
     }
@@ -112,5 +135,8 @@ pub(crate) fn check(
             (ErrorCode::InvalidRecord, message)
         }
     };
-    Err(Refusal { records: errors, ..Refusal::new(code, message) })
+    Err(Refusal {
+        records: errors,
+        ..Refusal::new(code, message)
+    })
 }

@@ -30,27 +30,52 @@ pub struct Unverified {
 }
 
 /// The partition, if this broker leads it and the producer has no open transaction there.
-pub(crate) fn unverified(partition: &Partition, producer: (ProducerId, ProducerEpoch)) -> Option<Unverified> {
+pub(crate) fn unverified(
+    partition: &Partition,
+    producer: (ProducerId, ProducerEpoch),
+) -> Option<Unverified> {
     let leads = partition.leading().is_some() && !has_open(partition, producer.0, producer.1);
     let (tp, end) = (partition.tp.clone(), partition.log.log_end_offset());
-    leads.then_some(Unverified { tp, end, producer, sequence: None })
+    leads.then_some(Unverified {
+        tp,
+        end,
+        producer,
+        sequence: None,
+    })
 }
 
 /// The partitions of a request that must be verified.
-pub(crate) fn to_verify(replicas: &Replicas, by_id: bool, request: &ProduceRequest) -> Vec<Unverified> {
+pub(crate) fn to_verify(
+    replicas: &Replicas,
+    by_id: bool,
+    request: &ProduceRequest,
+) -> Vec<Unverified> {
     let mut found = Vec::new();
     for topic in &request.topic_data {
         for data in &topic.partition_data {
             let records = data.records.as_deref().unwrap_or_default();
-            let Some(Ok((header, _))) = batches(records).next() else { continue };
-            let Some(id) = header.producer_id.filter(|_| header.is_transactional()) else { continue };
-            let log = replicas.directory.resolve(by_id, &topic.name, topic.topic_id, data.index);
-            let Some(partition) = log.ok().and_then(|(log, _)| replicas.partitions.get(&log)) else {
+            let Some(Ok((header, _))) = batches(records).next() else {
                 continue;
             };
-            let sequence = partition.log.producers().producer(id).is_none().then_some(header.base_sequence);
+            let Some(id) = header.producer_id.filter(|_| header.is_transactional()) else {
+                continue;
+            };
+            let log = replicas
+                .directory
+                .resolve(by_id, &topic.name, topic.topic_id, data.index);
+            let Some(partition) = log.ok().and_then(|(log, _)| replicas.partitions.get(&log))
+            else {
+                continue;
+            };
+            let sequence = partition
+                .log
+                .producers()
+                .producer(id)
+                .is_none()
+                .then_some(header.base_sequence);
             found.extend(
-                unverified(partition, (id, header.producer_epoch)).map(|one| Unverified { sequence, ..one }),
+                unverified(partition, (id, header.producer_epoch))
+                    .map(|one| Unverified { sequence, ..one }),
             );
         }
     }
@@ -72,7 +97,11 @@ pub(crate) fn check(
     // This broker has become leader, or the transaction has ended, since the coordinator was asked about the request's other
     // partitions. The client tries again.
     let since = (*verified.ok_or(ErrorCode::NotLeaderOrFollower)?)?;
-    let last = partition.log.producers().producer(id).and_then(|producer| producer.last_marker);
+    let last = partition
+        .log
+        .producers()
+        .producer(id)
+        .and_then(|producer| producer.last_marker);
     match last {
         Some(marker) if marker.offset >= since => Err(ErrorCode::InvalidTxnState),
         _ => Ok(()),
@@ -87,10 +116,18 @@ pub(crate) fn check_marker(
     id: ProducerId,
     epoch: ProducerEpoch,
 ) -> Result<(), ErrorCode> {
-    let known = partition.log.producers().producer(id).filter(|_| partition.leading().is_some());
+    let known = partition
+        .log
+        .producers()
+        .producer(id)
+        .filter(|_| partition.leading().is_some());
     let Some(producer) = known else { return Ok(()) };
     let repeats = epoch == producer.epoch && (producer.txn_start.is_none() || epoch.0 == i16::MAX);
-    if epoch > producer.epoch || repeats { Ok(()) } else { Err(ErrorCode::InvalidProducerEpoch) }
+    if epoch > producer.epoch || repeats {
+        Ok(())
+    } else {
+        Err(ErrorCode::InvalidProducerEpoch)
+    }
 }
 
 fn has_open(partition: &Partition, id: ProducerId, epoch: ProducerEpoch) -> bool {

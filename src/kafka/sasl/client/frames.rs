@@ -57,7 +57,11 @@ impl Frames {
         if count > 0 {
             // A buffer that is not split reaches the host without a copy.
             let is_whole = count == self.held.len();
-            let bytes = if is_whole { std::mem::take(&mut self.held) } else { self.held.split_to(count) };
+            let bytes = if is_whole {
+                std::mem::take(&mut self.held)
+            } else {
+                self.held.split_to(count)
+            };
             to.push_back(bytes.freeze());
         }
     }
@@ -69,12 +73,20 @@ impl Frames {
 
     /// Removes that frame if all of it has arrived, and returns it without its length prefix.
     pub fn take(&mut self, head: Head) -> Option<Bytes> {
-        let length = usize::try_from(head.length).ok().filter(|length| *length <= self.held.len())?;
+        let length = usize::try_from(head.length)
+            .ok()
+            .filter(|length| *length <= self.held.len())?;
         Some(self.held.split_to(length).freeze().slice(4..))
     }
 
     fn head_at(&self, at: u64) -> Option<Head> {
-        let mut head = self.held.get(usize::try_from(at).ok()?..)?.get(..HEAD_BYTES)?;
-        Some(Head { length: 4 + u64::from(head.get_u32()), correlation_id: head.get_i32() })
+        let mut head = self
+            .held
+            .get(usize::try_from(at).ok()?..)?
+            .get(..HEAD_BYTES)?;
+        Some(Head {
+            length: 4 + u64::from(head.get_u32()),
+            correlation_id: head.get_i32(),
+        })
     }
 }

@@ -133,7 +133,9 @@ pub struct Login {
 /// Without the buffers, which may hold the password.
 impl fmt::Debug for Login {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Login").field("credentials", &self.credentials).finish_non_exhaustive()
+        f.debug_struct("Login")
+            .field("credentials", &self.credentials)
+            .finish_non_exhaustive()
     }
 }
 
@@ -211,7 +213,9 @@ impl Login {
 
     /// True if the session has no limit, and the host has taken all bytes. It may then connect the two ends directly.
     pub fn is_finished(&self) -> bool {
-        matches!(self.state, State::Open(None)) && self.for_broker.is_empty() && self.for_client.is_empty()
+        matches!(self.state, State::Open(None))
+            && self.for_broker.is_empty()
+            && self.for_client.is_empty()
     }
 
     fn pass_requests(&mut self, now: Instant) {
@@ -259,10 +263,12 @@ impl Login {
         }
         let response: SaslAuthenticateResponse = decode(frame)?;
         if response.error_code != 0 {
-            return Err(match response.error_message.filter(|message| !message.is_empty()) {
-                Some(message) => refused(message.as_str()),
-                None => refused(format!("error {}", response.error_code)),
-            });
+            return Err(
+                match response.error_message.filter(|message| !message.is_empty()) {
+                    Some(message) => refused(message.as_str()),
+                    None => refused(format!("error {}", response.error_code)),
+                },
+            );
         }
         match state {
             State::Challenge(started) => {
@@ -276,8 +282,11 @@ impl Login {
             State::Plain => {}
             _ => return Err(Event::Broken),
         }
-        let lifetime_ms = u64::try_from(response.session_lifetime_ms).ok().filter(|ms| *ms > 0);
-        let due = lifetime_ms.map(|ms| now + Duration::from_millis((ms - ms / 5).max(SESSION_MS_MIN)));
+        let lifetime_ms = u64::try_from(response.session_lifetime_ms)
+            .ok()
+            .filter(|ms| *ms > 0);
+        let due =
+            lifetime_ms.map(|ms| now + Duration::from_millis((ms - ms / 5).max(SESSION_MS_MIN)));
         self.sessions += 1;
         self.state = State::Open(due);
         self.pass_requests(now);
@@ -290,7 +299,9 @@ impl Login {
             Credentials::Scram { mechanism, .. } => Mechanism::Scram(mechanism).name(),
             Credentials::Probe => "",
         };
-        self.request(SaslHandshakeRequest::default().with_mechanism(StrBytes::from_static_str(name)));
+        self.request(
+            SaslHandshakeRequest::default().with_mechanism(StrBytes::from_static_str(name)),
+        );
         self.state = State::Handshake;
     }
 
@@ -301,9 +312,14 @@ impl Login {
             _ if self.sessions > 0 => return Err(Event::Broken),
             code if code == ErrorCode::UnsupportedSaslMechanism.code() => {
                 let names = response.mechanisms.iter();
-                let offered: Vec<String> = names.map(|name| printable(&name.to_ascii_lowercase())).collect();
+                let offered: Vec<String> = names
+                    .map(|name| printable(&name.to_ascii_lowercase()))
+                    .collect();
                 let reason = format!("the broker offers only {}", offered.join(", "));
-                return Err(Event::Refused(Refusal { reason, offered: Some(offered) }));
+                return Err(Event::Refused(Refusal {
+                    reason,
+                    offered: Some(offered),
+                }));
             }
             code if code == ErrorCode::IllegalSaslState.code() => {
                 return Err(refused("this listener takes no login"));
@@ -311,13 +327,26 @@ impl Login {
             code => return Err(refused(format!("error {code}"))),
         }
         match &self.credentials {
-            Credentials::Plain { authorization_id, username, password } => {
-                let token = [authorization_id.as_bytes(), username.as_bytes(), password.expose()].join(&0);
+            Credentials::Plain {
+                authorization_id,
+                username,
+                password,
+            } => {
+                let token = [
+                    authorization_id.as_bytes(),
+                    username.as_bytes(),
+                    password.expose(),
+                ]
+                .join(&0);
                 self.authenticate(token.into(), State::Plain);
             }
-            Credentials::Scram { mechanism, username } => {
+            Credentials::Scram {
+                mechanism,
+                username,
+            } => {
                 let random = mechanism.hmac(&self.seed, &self.sessions.to_be_bytes());
-                let (started, token) = Started::new(*mechanism, username, to_base64(&random[..NONCE_BYTES]));
+                let (started, token) =
+                    Started::new(*mechanism, username, to_base64(&random[..NONCE_BYTES]));
                 self.authenticate(token.into(), State::Challenge(started));
             }
             Credentials::Probe => return Err(Event::Broken),
@@ -332,7 +361,8 @@ impl Login {
 
     fn request(&mut self, body: impl ApiMessage) {
         // Only a string of more than 32 kB can't be written, and the only strings are constants.
-        let frame = encode_request(VERSION, CORRELATION_ID, Some(""), body).expect("the request is valid");
+        let frame =
+            encode_request(VERSION, CORRELATION_ID, Some(""), body).expect("the request is valid");
         self.own_bytes.sent += frame.len();
         self.for_broker.push_back(frame);
     }
@@ -351,7 +381,10 @@ fn decode<M: ApiMessage>(frame: Bytes) -> Result<M, Event> {
 }
 
 fn refused(reason: impl AsRef<str>) -> Event {
-    Event::Refused(Refusal { reason: printable(reason.as_ref()), offered: None })
+    Event::Refused(Refusal {
+        reason: printable(reason.as_ref()),
+        offered: None,
+    })
 }
 
 /// A command prints the broker's texts to a terminal.

@@ -34,7 +34,14 @@ impl Started {
     pub fn new(mechanism: ScramMechanism, username: &str, nonce: String) -> (Self, String) {
         let first_bare = format!("n={},r={nonce}", escape_name(username));
         let first = format!("{GS2_HEADER}{first_bare}");
-        (Self { mechanism, nonce, first_bare }, first)
+        (
+            Self {
+                mechanism,
+                nonce,
+                first_bare,
+            },
+            first,
+        )
     }
 
     /// Checks the broker's first message.
@@ -46,22 +53,38 @@ impl Started {
             return Err(foreign.into());
         }
         // With fewer iterations, a false broker would get a proof that is cheap to crack.
-        let iterations = u32::try_from(count).ok().filter(|n| (ITERATIONS_MIN..=ITERATIONS_MAX).contains(n));
+        let iterations = u32::try_from(count)
+            .ok()
+            .filter(|n| (ITERATIONS_MIN..=ITERATIONS_MAX).contains(n));
         let iterations = iterations.ok_or_else(|| {
             format!("the broker wants {count} iterations, not {ITERATIONS_MIN} to {ITERATIONS_MAX}")
         })?;
         let final_without_proof = format!("c={},r={nonces}", to_base64(GS2_HEADER.as_bytes()));
         let auth_message = format!("{},{message},{final_without_proof}", self.first_bare);
-        Ok(Challenged { salt, iterations, mechanism: self.mechanism, final_without_proof, auth_message })
+        Ok(Challenged {
+            salt,
+            iterations,
+            mechanism: self.mechanism,
+            final_without_proof,
+            auth_message,
+        })
     }
 }
 
 /// The nonce, salt and iteration count. Extensions may follow them. A mandatory one comes first, so it is refused.
 fn attributes(message: &str) -> Option<(&str, Vec<u8>, u64)> {
     let mut parts = message.split(',');
-    let mut value = |name| parts.next()?.strip_prefix(name).filter(|value| !value.is_empty());
+    let mut value = |name| {
+        parts
+            .next()?
+            .strip_prefix(name)
+            .filter(|value| !value.is_empty())
+    };
     let (nonces, salt, count) = (value("r=")?, from_base64(value("s=")?)?, value("i=")?);
-    count.bytes().all(|byte| byte.is_ascii_digit()).then(|| (nonces, salt, count.parse().unwrap_or(u64::MAX)))
+    count
+        .bytes()
+        .all(|byte| byte.is_ascii_digit())
+        .then(|| (nonces, salt, count.parse().unwrap_or(u64::MAX)))
 }
 
 impl Challenged {
@@ -70,7 +93,10 @@ impl Challenged {
         let (mechanism, signed) = (self.mechanism, self.auth_message.as_bytes());
         let proof = to_base64(&mechanism.client_proof(salted_password, signed));
         let signature = mechanism.server_signature(&mechanism.keys(salted_password), signed);
-        (Proven { signature }, format!("{},p={proof}", self.final_without_proof))
+        (
+            Proven { signature },
+            format!("{},p={proof}", self.final_without_proof),
+        )
     }
 }
 
@@ -81,7 +107,10 @@ impl Proven {
         if let Some(error) = message.strip_prefix("e=") {
             return Err(error.into());
         }
-        let signature = message.split(',').next().and_then(|first| from_base64(first.strip_prefix("v=")?));
+        let signature = message
+            .split(',')
+            .next()
+            .and_then(|first| from_base64(first.strip_prefix("v=")?));
         if signature.map(Secret::new) == Some(self.signature) {
             Ok(())
         } else {
@@ -106,18 +135,39 @@ mod tests {
     fn the_client_says_what_the_example_of_rfc_7677_says() {
         let (started, first) = started();
         assert_eq!(first, "n,,n=user,r=rOprNGfwEbeRWgbNEkqO");
-        let challenged = started.challenged(format!("r={NONCES},s={SALT},i=4096").as_bytes()).unwrap();
-        let Challenged { mechanism, salt, iterations, .. } = &challenged;
+        let challenged = started
+            .challenged(format!("r={NONCES},s={SALT},i=4096").as_bytes())
+            .unwrap();
+        let Challenged {
+            mechanism,
+            salt,
+            iterations,
+            ..
+        } = &challenged;
         let salted = mechanism.salted_password(&Secret::new("pencil"), salt, *iterations);
         let (proven, last) = challenged.prove(&salted);
-        assert_eq!(last, format!("c=biws,r={NONCES},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ="));
-        assert_eq!(proven.verify(b"v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="), Ok(()));
+        assert_eq!(
+            last,
+            format!("c=biws,r={NONCES},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=")
+        );
+        assert_eq!(
+            proven.verify(b"v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="),
+            Ok(())
+        );
     }
 
     #[test]
     fn a_challenge_needs_the_nonce_a_salt_and_iterations_within_the_limits() {
-        let result = |message: String| started().0.challenged(message.as_bytes()).map(|one| one.iterations);
-        assert_eq!(result(format!("r={NONCES},s={SALT},i=1000000,x=extension")), Ok(1_000_000));
+        let result = |message: String| {
+            started()
+                .0
+                .challenged(message.as_bytes())
+                .map(|one| one.iterations)
+        };
+        assert_eq!(
+            result(format!("r={NONCES},s={SALT},i=1000000,x=extension")),
+            Ok(1_000_000)
+        );
         for foreign in [
             String::new(),
             format!("r=other{NONCES},s={SALT},i=4096"),
@@ -128,7 +178,10 @@ mod tests {
             format!("r={NONCES},s={SALT},i=+4096"),
             format!("r={NONCES},s={SALT}"),
         ] {
-            assert_eq!(result(foreign), Err("the broker's challenge is not one for this login".into()));
+            assert_eq!(
+                result(foreign),
+                Err("the broker's challenge is not one for this login".into())
+            );
         }
         for count in [0, 4095, 1_000_001, (1 << 32) + 4096, u64::MAX] {
             let error = format!("the broker wants {count} iterations, not 4096 to 1000000");

@@ -12,11 +12,18 @@ const SCRAM: ScramMechanism = ScramMechanism::Sha512;
 
 fn plain(authorization_id: &str, username: &str, password: &str) -> Credentials {
     let (authorization_id, username) = (authorization_id.into(), username.into());
-    Credentials::Plain { authorization_id, username, password: Secret::new(password) }
+    Credentials::Plain {
+        authorization_id,
+        username,
+        password: Secret::new(password),
+    }
 }
 
 fn scram() -> Credentials {
-    Credentials::Scram { mechanism: SCRAM, username: "alice".into() }
+    Credentials::Scram {
+        mechanism: SCRAM,
+        username: "alice".into(),
+    }
 }
 
 /// Stands for the result of PBKDF2, which the login leaves to its host.
@@ -26,20 +33,37 @@ fn salted() -> Secret {
 
 /// A request or a response of the client.
 fn frame(id: i32, body: &[u8]) -> Vec<u8> {
-    [&(4 + body.len() as u32).to_be_bytes()[..], &id.to_be_bytes(), body].concat()
+    [
+        &(4 + body.len() as u32).to_be_bytes()[..],
+        &id.to_be_bytes(),
+        body,
+    ]
+    .concat()
 }
 
 fn response(body: impl ApiMessage) -> Vec<u8> {
-    encode_response(VERSION, CORRELATION_ID, body).unwrap().into()
+    encode_response(VERSION, CORRELATION_ID, body)
+        .unwrap()
+        .into()
 }
 
 fn handshake(error_code: i16, mechanisms: &[&'static str]) -> Vec<u8> {
-    let mechanisms = mechanisms.iter().map(|name| StrBytes::from_static_str(name)).collect();
-    response(SaslHandshakeResponse { error_code, mechanisms })
+    let mechanisms = mechanisms
+        .iter()
+        .map(|name| StrBytes::from_static_str(name))
+        .collect();
+    response(SaslHandshakeResponse {
+        error_code,
+        mechanisms,
+    })
 }
 
 fn accepted(token: impl Into<Bytes>, session_lifetime_ms: i64) -> Vec<u8> {
-    response(SaslAuthenticateResponse { auth_bytes: token.into(), session_lifetime_ms, ..Default::default() })
+    response(SaslAuthenticateResponse {
+        auth_bytes: token.into(),
+        session_lifetime_ms,
+        ..Default::default()
+    })
 }
 
 /// A login with its host, and the broker's knowledge of the exchange.
@@ -56,8 +80,14 @@ struct Connection {
 impl Connection {
     fn new(credentials: Credentials, piece: usize) -> Self {
         let login = Login::new(credentials, Secret::new([1; 32]));
-        let mut this =
-            Self { login, now: Instant(0), piece, at_broker: vec![], at_client: vec![], end: None };
+        let mut this = Self {
+            login,
+            now: Instant(0),
+            piece,
+            at_broker: vec![],
+            at_client: vec![],
+            end: None,
+        };
         this.drain();
         this
     }
@@ -68,8 +98,10 @@ impl Connection {
             Some(event) => assert_eq!(self.end.replace(event), None),
             None => {}
         }
-        self.at_broker.extend(std::iter::from_fn(|| self.login.pop_for_broker()).flatten());
-        self.at_client.extend(std::iter::from_fn(|| self.login.pop_for_client()).flatten());
+        self.at_broker
+            .extend(std::iter::from_fn(|| self.login.pop_for_broker()).flatten());
+        self.at_client
+            .extend(std::iter::from_fn(|| self.login.pop_for_client()).flatten());
     }
 
     fn send(&mut self, bytes: &[u8]) {
@@ -96,12 +128,16 @@ impl Connection {
     }
 
     fn mechanism(&mut self) -> StrBytes {
-        let AnyRequest::Added(SaslHandshake(body)) = self.request() else { panic!("no handshake") };
+        let AnyRequest::Added(SaslHandshake(body)) = self.request() else {
+            panic!("no handshake")
+        };
         body.mechanism
     }
 
     fn token(&mut self) -> String {
-        let AnyRequest::Added(SaslAuthenticate(body)) = self.request() else { panic!("no token") };
+        let AnyRequest::Added(SaslAuthenticate(body)) = self.request() else {
+            panic!("no token")
+        };
         String::from_utf8(body.auth_bytes.into()).unwrap()
     }
 
@@ -115,9 +151,22 @@ impl Connection {
         self.receive(&accepted(challenge.clone(), 0));
         let last = self.token();
         let (without_proof, proof) = last.split_once(",p=").unwrap();
-        let (keys, signed) = (SCRAM.keys(&salted()), format!("{},{challenge},{without_proof}", &first[3..]));
-        assert!(SCRAM.verify_proof(&keys, signed.as_bytes(), &crate::scram::from_base64(proof).unwrap()));
-        (nonce, format!("v={}", to_base64(SCRAM.server_signature(&keys, signed.as_bytes()).expose())))
+        let (keys, signed) = (
+            SCRAM.keys(&salted()),
+            format!("{},{challenge},{without_proof}", &first[3..]),
+        );
+        assert!(SCRAM.verify_proof(
+            &keys,
+            signed.as_bytes(),
+            &crate::scram::from_base64(proof).unwrap()
+        ));
+        (
+            nonce,
+            format!(
+                "v={}",
+                to_base64(SCRAM.server_signature(&keys, signed.as_bytes()).expose())
+            ),
+        )
     }
 
     fn log_in(&mut self, session_lifetime_ms: i64) -> String {
@@ -138,8 +187,14 @@ impl Connection {
 #[test]
 fn plain_sends_the_tokens_of_rfc_4616() {
     for (credentials, token) in [
-        (plain("", "tim", "tanstaaftanstaaf"), "\0tim\0tanstaaftanstaaf"),
-        (plain("Ursel", "Kurt", "xipj3plmq"), "Ursel\0Kurt\0xipj3plmq"),
+        (
+            plain("", "tim", "tanstaaftanstaaf"),
+            "\0tim\0tanstaaftanstaaf",
+        ),
+        (
+            plain("Ursel", "Kurt", "xipj3plmq"),
+            "Ursel\0Kurt\0xipj3plmq",
+        ),
     ] {
         let mut connection = Connection::new(credentials, 100);
         assert_eq!(connection.mechanism().as_str(), "PLAIN");
@@ -155,12 +210,18 @@ fn plain_sends_the_tokens_of_rfc_4616() {
 fn requests_wait_for_the_login_and_then_everything_passes() {
     for piece in [1, 7, 1000] {
         let mut connection = Connection::new(scram(), piece);
-        let (requests, responses) = ([frame(1, b"one"), frame(2, b"two")].concat(), frame(1, b"answer"));
+        let (requests, responses) = (
+            [frame(1, b"one"), frame(2, b"two")].concat(),
+            frame(1, b"answer"),
+        );
         connection.send(&requests[..13]);
         connection.log_in(0);
         connection.send(&requests[13..]);
         connection.receive(&responses);
-        assert_eq!((connection.at_broker, connection.at_client), (requests, responses));
+        assert_eq!(
+            (connection.at_broker, connection.at_client),
+            (requests, responses)
+        );
         assert!(connection.login.is_finished());
     }
 }
@@ -196,22 +257,38 @@ fn a_session_lasts_a_second_at_least_and_a_refused_renewal_only_closes_the_conne
     connection.send(&frame(2, b""));
     connection.mechanism();
     connection.receive(&handshake(ErrorCode::IllegalSaslState.code(), &[]));
-    assert_eq!((connection.end, connection.at_broker), (Some(Event::Broken), vec![]));
+    assert_eq!(
+        (connection.end, connection.at_broker),
+        (Some(Event::Broken), vec![])
+    );
 }
 
 #[test]
 fn a_refusal_says_why_without_control_characters() {
     let failed = |message: Option<&'static str>| {
         let error_message = message.map(StrBytes::from_static_str);
-        let failure = SaslAuthenticateResponse { error_code: 58, error_message, ..Default::default() };
+        let failure = SaslAuthenticateResponse {
+            error_code: 58,
+            error_message,
+            ..Default::default()
+        };
         [handshake(0, &[]), response(failure)].concat()
     };
     for (bytes, reason) in [
-        (handshake(33, &["GSSAPI", "OAUTH\nBEARER"]), "the broker offers only gssapi, oauth bearer"),
+        (
+            handshake(33, &["GSSAPI", "OAUTH\nBEARER"]),
+            "the broker offers only gssapi, oauth bearer",
+        ),
         (handshake(34, &[]), "this listener takes no login"),
         (handshake(35, &[]), "error 35"),
-        (frame(CORRELATION_ID, &[0]), "the broker's answer is cut short"),
-        (failed(Some("Invalid\x1b[2Jpassword")), "Invalid [2Jpassword"),
+        (
+            frame(CORRELATION_ID, &[0]),
+            "the broker's answer is cut short",
+        ),
+        (
+            failed(Some("Invalid\x1b[2Jpassword")),
+            "Invalid [2Jpassword",
+        ),
         (failed(None), "error 58"),
     ] {
         let mut connection = Connection::new(plain("", "alice", PASSWORD), 3);
@@ -225,7 +302,9 @@ fn a_probe_learns_the_mechanisms_and_never_logs_in() {
     let mut probe = Connection::new(Credentials::Probe, 100);
     assert_eq!(probe.mechanism().as_str(), "");
     probe.receive(&handshake(33, &["PLAIN", "SCRAM-SHA-256"]));
-    let Some(Event::Refused(refusal)) = probe.end else { panic!("no refusal") };
+    let Some(Event::Refused(refusal)) = probe.end else {
+        panic!("no refusal")
+    };
     assert_eq!(refusal.offered.unwrap(), ["plain", "scram-sha-256"]);
     let mut probe = Connection::new(Credentials::Probe, 100);
     probe.receive(&handshake(0, &[]));
@@ -238,7 +317,10 @@ fn a_foreign_or_oversized_response_closes_the_connection_at_its_head() {
     for head in [&frame(1, b"early")[..8], &oversized[..8], b"HTTP/1.1"] {
         let mut connection = Connection::new(scram(), 100);
         connection.receive(head);
-        assert_eq!((connection.end, connection.at_client), (Some(Event::Broken), vec![]));
+        assert_eq!(
+            (connection.end, connection.at_client),
+            (Some(Event::Broken), vec![])
+        );
     }
 }
 
@@ -247,11 +329,26 @@ fn the_login_counts_its_own_bytes_and_never_shows_the_password() {
     let mut login = Login::new(plain("", "alice", PASSWORD), Secret::new([1; 32]));
     login.sent(Instant(0), frame(1, b"waits").into());
     let responses = [handshake(0, &[]), accepted("", 0)].concat();
-    login.received(Instant(0), [&responses[..], &frame(1, b"passes")].concat().into());
+    login.received(
+        Instant(0),
+        [&responses[..], &frame(1, b"passes")].concat().into(),
+    );
     let shown = format!("{login:?}");
-    assert!(shown.contains("alice") && !shown.contains("rabbit") && !shown.contains("114, 97"), "{shown}");
-    let sent = std::iter::from_fn(|| login.pop_for_broker()).flatten().count() - frame(1, b"waits").len();
-    assert_eq!(login.take_own_bytes(), OwnBytes { sent, received: responses.len() });
+    assert!(
+        shown.contains("alice") && !shown.contains("rabbit") && !shown.contains("114, 97"),
+        "{shown}"
+    );
+    let sent = std::iter::from_fn(|| login.pop_for_broker())
+        .flatten()
+        .count()
+        - frame(1, b"waits").len();
+    assert_eq!(
+        login.take_own_bytes(),
+        OwnBytes {
+            sent,
+            received: responses.len()
+        }
+    );
     assert_eq!(login.take_own_bytes(), OwnBytes::default());
 }
 

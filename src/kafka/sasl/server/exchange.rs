@@ -63,9 +63,10 @@ impl Exchange {
         let (mechanism, outcome) = match (&*self, changes) {
             (Self::First(Mechanism::Plain), _) => return plain(token, users),
             (Self::First(_), None) => return Outcome::Wait(Need::Changes),
-            (&Self::First(Mechanism::Scram(mechanism)), Some(changes)) => {
-                (mechanism, self.challenge(mechanism, token, users, changes, nonce))
-            }
+            (&Self::First(Mechanism::Scram(mechanism)), Some(changes)) => (
+                mechanism,
+                self.challenge(mechanism, token, users, changes, nonce),
+            ),
             (Self::Proof(challenge), _) => (challenge.mechanism, challenge.verify(token, users)),
         };
         outcome.unwrap_or_else(|| {
@@ -86,8 +87,15 @@ impl Exchange {
         own_nonce: &Nonce,
     ) -> Option<Outcome> {
         // `n`: no channel binding.
-        let (identity, bare) = str::from_utf8(token).ok()?.strip_prefix("n,")?.split_once(',')?;
-        let identity = if identity.is_empty() { None } else { Some(value_of(identity, "a=")?) };
+        let (identity, bare) = str::from_utf8(token)
+            .ok()?
+            .strip_prefix("n,")?
+            .split_once(',')?;
+        let identity = if identity.is_empty() {
+            None
+        } else {
+            Some(value_of(identity, "a=")?)
+        };
         let mut attributes = bare.split(',').peekable();
         attributes.next_if(|reserved| value_of(reserved, "m=").is_some());
         let escaped = value_of(attributes.next()?, "n=")?;
@@ -99,8 +107,14 @@ impl Exchange {
         }
         let user = unescape_name(escaped)?;
         let (salt, iterations, stored_keys) = match change_of(changes, &user, mechanism) {
-            Some(Change::Set(stored)) => (stored.salt.clone(), stored.iterations, Some(stored.keys.clone())),
-            None if users.has_scram(&user, mechanism) => (users.salt(&user, mechanism), ITERATIONS_MIN, None),
+            Some(Change::Set(stored)) => (
+                stored.salt.clone(),
+                stored.iterations,
+                Some(stored.keys.clone()),
+            ),
+            None if users.has_scram(&user, mechanism) => {
+                (users.salt(&user, mechanism), ITERATIONS_MIN, None)
+            }
             _ => return None,
         };
         if identity.is_some_and(|identity| identity != escaped) {
@@ -110,7 +124,13 @@ impl Exchange {
         let nonce = format!("{client_nonce}{}", to_base64(own_nonce));
         let server_first = format!("r={nonce},s={},i={iterations}", to_base64(&salt));
         let signed = format!("{bare},{server_first},");
-        *self = Self::Proof(Box::new(Challenge { mechanism, user, nonce, signed, stored_keys }));
+        *self = Self::Proof(Box::new(Challenge {
+            mechanism,
+            user,
+            nonce,
+            signed,
+            stored_keys,
+        }));
         Some(Outcome::Challenge(server_first))
     }
 }
@@ -127,11 +147,16 @@ impl Challenge {
         }
         let (mechanism, user) = (self.mechanism, self.user.clone());
         let Some(keys) = self.stored_keys.as_ref().or(users.keys(&user, mechanism)) else {
-            return users.has_scram(&user, mechanism).then_some(Outcome::Wait(Need::Keys(user, mechanism)));
+            return users
+                .has_scram(&user, mechanism)
+                .then_some(Outcome::Wait(Need::Keys(user, mechanism)));
         };
         let signed = [self.signed.as_bytes(), without_proof.as_bytes()].concat();
         mechanism.verify_proof(keys, &signed, &proof).then(|| {
-            let token = format!("v={}", to_base64(mechanism.server_signature(keys, &signed).expose()));
+            let token = format!(
+                "v={}",
+                to_base64(mechanism.server_signature(keys, &signed).expose())
+            );
             Outcome::Accepted { user, token }
         })
     }
@@ -139,7 +164,9 @@ impl Challenge {
 
 /// The value of a SCRAM attribute, which must not be empty.
 fn value_of<'a>(attribute: &'a str, prefix: &str) -> Option<&'a str> {
-    attribute.strip_prefix(prefix).filter(|value| !value.is_empty())
+    attribute
+        .strip_prefix(prefix)
+        .filter(|value| !value.is_empty())
 }
 
 fn plain(token: &[u8], users: &ConfiguredUsers) -> Outcome {
@@ -148,13 +175,24 @@ fn plain(token: &[u8], users: &ConfiguredUsers) -> Outcome {
         [_, [], _] => "Authentication failed: username not specified",
         [_, _, []] => "Authentication failed: password not specified",
         [identity, name, password] => {
-            match str::from_utf8(name).ok().filter(|name| users.has_password(name, password)) {
+            match str::from_utf8(name)
+                .ok()
+                .filter(|name| users.has_password(name, password))
+            {
                 None => "Authentication failed: Invalid username or password",
                 Some(_) if !identity.is_empty() && identity != name => OTHER_IDENTITY,
-                Some(user) => return Outcome::Accepted { user: user.to_owned(), token: String::new() },
+                Some(user) => {
+                    return Outcome::Accepted {
+                        user: user.to_owned(),
+                        token: String::new(),
+                    };
+                }
             }
         }
-        _ => &format!("Invalid SASL/PLAIN response: expected 3 tokens, got {}", fields.len()),
+        _ => &format!(
+            "Invalid SASL/PLAIN response: expected 3 tokens, got {}",
+            fields.len()
+        ),
     };
     Outcome::Refused(refusal.to_owned())
 }

@@ -21,7 +21,8 @@ use tabmq_protocol::any::{self, AnyFrame, AnyRequest, REQUEST_BYTES_MAX};
 use tabmq_protocol::login::{SaslAuthenticateResponse, SaslHandshakeResponse};
 use tabmq_protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
 use tabmq_protocol::{
-    ApiKey, ApiMessage, DecodeError, ErrorCode, Refuse, Request, StrBytes, decode_request, encode_response,
+    ApiKey, ApiMessage, DecodeError, ErrorCode, Refuse, Request, StrBytes, decode_request,
+    encode_response,
 };
 
 use crate::Mechanism;
@@ -88,7 +89,13 @@ enum State {
 impl Login {
     /// The login of a new connection.
     pub fn new(nonce: Nonce) -> Self {
-        Self { unread: BytesMut::new(), nonce, state: State::Start { has_versions: false } }
+        Self {
+            unread: BytesMut::new(),
+            nonce,
+            state: State::Start {
+                has_versions: false,
+            },
+        }
     }
 
     /// Takes bytes from the client, in pieces of any size. After the end of the login they are dropped.
@@ -112,19 +119,26 @@ impl Login {
         };
         let (length, rest) = self.unread.split_first_chunk()?;
         let frame = rest.get(..u32::from_be_bytes(*length) as usize)?;
-        frame.starts_with(&key.to_be_bytes()).then(|| AnyFrame::decode(Bytes::copy_from_slice(frame)))?.ok()
+        frame
+            .starts_with(&key.to_be_bytes())
+            .then(|| AnyFrame::decode(Bytes::copy_from_slice(frame)))?
+            .ok()
     }
 
     /// Handles the client's next frame.
     pub fn next(&mut self, context: &Context<'_>) -> Step {
-        let Some(length) = self.unread.first_chunk().map(|length| u32::from_be_bytes(*length) as usize)
+        let Some(length) = self
+            .unread
+            .first_chunk()
+            .map(|length| u32::from_be_bytes(*length) as usize)
         else {
             return Step::Wait(Need::Bytes);
         };
         let mut step = if length > REQUEST_BYTES_MAX {
             refused(None, WRONG_LENGTH)
         } else if let Some(frame) = self.unread.get(4..4 + length) {
-            self.handle(Bytes::copy_from_slice(frame), context).unwrap_or(refused(None, MALFORMED))
+            self.handle(Bytes::copy_from_slice(frame), context)
+                .unwrap_or(refused(None, MALFORMED))
         } else {
             Step::Wait(Need::Bytes)
         };
@@ -145,27 +159,41 @@ impl Login {
     /// `None` for a frame that gets no response.
     fn handle(&mut self, frame: Bytes, context: &Context<'_>) -> Option<Step> {
         match &mut self.state {
-            State::Start { has_versions: false }
-                if frame.starts_with(&(ApiKey::ApiVersions as i16).to_be_bytes()) =>
-            {
+            State::Start {
+                has_versions: false,
+            } if frame.starts_with(&(ApiKey::ApiVersions as i16).to_be_bytes()) => {
                 self.api_versions(frame, context)
             }
             State::Start { .. } => self.handshake(&self.next_request()?),
-            State::Exchange { exchange, is_bare: true } => {
+            State::Exchange {
+                exchange,
+                is_bare: true,
+            } => {
                 let outcome = exchange.advance(&frame, context.users, context.changes, &self.nonce);
-                let bare =
-                    |token: String| [&(token.len() as u32).to_be_bytes(), token.as_bytes()].concat().into();
+                let bare = |token: String| {
+                    [&(token.len() as u32).to_be_bytes(), token.as_bytes()]
+                        .concat()
+                        .into()
+                };
                 Some(step_of(outcome, bare, |_| None))
             }
-            State::Exchange { exchange, is_bare: false } => {
+            State::Exchange {
+                exchange,
+                is_bare: false,
+            } => {
                 let request = AnyFrame::decode(frame).ok()?;
                 let AnyRequest::Added(SaslAuthenticate(body)) = &request.body else {
                     return out_of_turn(&request);
                 };
-                let outcome = exchange.advance(&body.auth_bytes, context.users, context.changes, &self.nonce);
+                let outcome = exchange.advance(
+                    &body.auth_bytes,
+                    context.users,
+                    context.changes,
+                    &self.nonce,
+                );
                 let respond = |token: String| {
-                    let response =
-                        SaslAuthenticateResponse::default().with_error_message(Some(StrBytes::default()));
+                    let response = SaslAuthenticateResponse::default()
+                        .with_error_message(Some(StrBytes::default()));
                     response_to(&request, response.with_auth_bytes(token.into()))
                 };
                 Some(step_of(outcome, respond, |text| {
@@ -179,8 +207,14 @@ impl Login {
     fn api_versions(&mut self, frame: Bytes, context: &Context<'_>) -> Option<Step> {
         let (version, correlation_id, response) = match decode_request(frame) {
             Ok(request) => {
-                let Request::ApiVersions(body) = &request.body else { return None };
-                (request.version, request.correlation_id, (context.api_versions)(body, request.version))
+                let Request::ApiVersions(body) = &request.body else {
+                    return None;
+                };
+                (
+                    request.version,
+                    request.correlation_id,
+                    (context.api_versions)(body, request.version),
+                )
             }
             // The response has version 0, so that the client can fall back (KIP-511).
             Err(DecodeError::UnsupportedVersion { correlation_id, .. }) => (
@@ -190,19 +224,31 @@ impl Login {
             ),
             Err(_) => return None,
         };
-        self.state = State::Start { has_versions: response.error_code == 0 };
-        encode_response(version, correlation_id, response.into()).ok().map(Step::Send)
+        self.state = State::Start {
+            has_versions: response.error_code == 0,
+        };
+        encode_response(version, correlation_id, response.into())
+            .ok()
+            .map(Step::Send)
     }
 
     fn handshake(&mut self, request: &AnyFrame) -> Option<Step> {
-        let AnyRequest::Added(SaslHandshake(body)) = &request.body else { return None };
+        let AnyRequest::Added(SaslHandshake(body)) = &request.body else {
+            return None;
+        };
         let names = Mechanism::ALL.map(|mechanism| mechanism.name().into());
         let response = SaslHandshakeResponse::default().with_mechanisms(names.into());
         let Some(mechanism) = Mechanism::from_name(&body.mechanism) else {
             let response = response.with_error_code(ErrorCode::UnsupportedSaslMechanism.code());
-            return Some(refused(Some(response_to(request, response)), UNKNOWN_MECHANISM));
+            return Some(refused(
+                Some(response_to(request, response)),
+                UNKNOWN_MECHANISM,
+            ));
         };
-        self.state = State::Exchange { exchange: Exchange::First(mechanism), is_bare: request.version == 0 };
+        self.state = State::Exchange {
+            exchange: Exchange::First(mechanism),
+            is_bare: request.version == 0,
+        };
         Some(Step::Send(response_to(request, response)))
     }
 }
@@ -225,9 +271,11 @@ fn step_of(
     match outcome {
         Outcome::Wait(need) => Step::Wait(need),
         Outcome::Challenge(token) => Step::Send(respond(token)),
-        Outcome::Accepted { user, token } => {
-            Step::Accepted { frame: respond(token), user, unread: Bytes::new() }
-        }
+        Outcome::Accepted { user, token } => Step::Accepted {
+            frame: respond(token),
+            user,
+            unread: Bytes::new(),
+        },
         Outcome::Refused(text) => refused(refuse(&text), NOT_AUTHENTICATED),
     }
 }
@@ -237,7 +285,10 @@ fn out_of_turn(request: &AnyFrame) -> Option<Step> {
     if matches!(&request.body, AnyRequest::Frozen(Request::Produce(produce)) if produce.acks == 0) {
         return None;
     }
-    Some(refused(request.refuse(ErrorCode::IllegalSaslState, &unexpected(request.api.name)), MALFORMED))
+    Some(refused(
+        request.refuse(ErrorCode::IllegalSaslState, &unexpected(request.api.name)),
+        MALFORMED,
+    ))
 }
 
 /// Kafka's text, which has `API_VERSIONS` for `ApiVersions`.

@@ -19,22 +19,41 @@ struct Bench {
 
 impl Bench {
     fn after_handshake(mechanism: &'static str, version: i16) -> Self {
-        let users = ConfiguredUsers::new([("a,b".to_owned(), Secret::new("pencil"))], Secret::new("key"));
-        let mut bench = Self { login: Login::new([7; 18]), users, changes: Some(Changes::new()) };
+        let users = ConfiguredUsers::new(
+            [("a,b".to_owned(), Secret::new("pencil"))],
+            Secret::new("key"),
+        );
+        let mut bench = Self {
+            login: Login::new([7; 18]),
+            users,
+            changes: Some(Changes::new()),
+        };
         let handshake = SaslHandshakeRequest::default().with_mechanism(mechanism.into());
-        assert!(matches!(bench.send(&encode_request(version, 1, None, handshake).unwrap()), Step::Send(_)));
+        assert!(matches!(
+            bench.send(&encode_request(version, 1, None, handshake).unwrap()),
+            Step::Send(_)
+        ));
         bench
     }
 
     fn with_change(change: Change) -> Self {
-        let changes = [("a,b".to_owned(), [(SCRAM, change)].into_iter().collect())].into_iter().collect();
-        Self { changes: Some(changes), ..Self::after_handshake("SCRAM-SHA-512", 1) }
+        let changes = [("a,b".to_owned(), [(SCRAM, change)].into_iter().collect())]
+            .into_iter()
+            .collect();
+        Self {
+            changes: Some(changes),
+            ..Self::after_handshake("SCRAM-SHA-512", 1)
+        }
     }
 
     fn send(&mut self, bytes: &[u8]) -> Step {
         self.login.receive(bytes);
         let api_versions = &|_: &ApiVersionsRequest, _| ApiVersionsResponse::default();
-        self.login.next(&Context { users: &self.users, changes: self.changes.as_ref(), api_versions })
+        self.login.next(&Context {
+            users: &self.users,
+            changes: self.changes.as_ref(),
+            api_versions,
+        })
     }
 
     /// Sends both messages of SCRAM. `echo` makes the nonce of the second one.
@@ -44,11 +63,16 @@ impl Bench {
             Step::Send(frame) => frame,
             other => return other,
         };
-        let (_, response) = decode_response::<SaslAuthenticateResponse>(1, frame.slice(4..)).unwrap();
+        let (_, response) =
+            decode_response::<SaslAuthenticateResponse>(1, frame.slice(4..)).unwrap();
         let challenge = str::from_utf8(&response.auth_bytes).unwrap();
-        let values: Vec<&str> = challenge.split(',').map(|attribute| &attribute[2..]).collect();
+        let values: Vec<&str> = challenge
+            .split(',')
+            .map(|attribute| &attribute[2..])
+            .collect();
         let salt = from_base64(values[1]).unwrap();
-        let salted = SCRAM.salted_password(&Secret::new(password), &salt, values[2].parse().unwrap());
+        let salted =
+            SCRAM.salted_password(&Secret::new(password), &salt, values[2].parse().unwrap());
         let last = format!("c=biws,r={}", echo(values[0]));
         let proof = SCRAM.client_proof(&salted, format!("{bare},{challenge},{last}").as_bytes());
         self.send(&token(&format!("{last},p={}", to_base64(&proof))))
@@ -62,7 +86,11 @@ fn token(text: &str) -> Bytes {
 
 fn stored(password: &str) -> Change {
     let keys = SCRAM.keys(&SCRAM.salted_password(&Secret::new(password), b"salt", 3));
-    Change::Set(Credential { salt: b"salt".into(), iterations: 3, keys })
+    Change::Set(Credential {
+        salt: b"salt".into(),
+        iterations: 3,
+        keys,
+    })
 }
 
 fn is_accepted(step: &Step) -> bool {
@@ -71,7 +99,8 @@ fn is_accepted(step: &Step) -> bool {
 
 #[test]
 fn what_follows_a_login_is_handed_over_and_what_follows_a_refusal_is_dropped() {
-    let metadata = tabmq_protocol::encode_request(1, 3, None, MetadataRequest::default().into()).unwrap();
+    let metadata =
+        tabmq_protocol::encode_request(1, 3, None, MetadataRequest::default().into()).unwrap();
     let mut bench = Bench::after_handshake("PLAIN", 1);
     let step = bench.send(&[token("\0a,b\0pencil"), metadata.clone()].concat());
     assert!(matches!(step, Step::Accepted { unread, .. } if unread == metadata));
@@ -79,7 +108,10 @@ fn what_follows_a_login_is_handed_over_and_what_follows_a_refusal_is_dropped() {
     let mut bench = Bench::after_handshake("PLAIN", 1);
     let step = bench.send(&[token("\0a,b\0pen"), token("\0a,b\0pencil")].concat());
     assert!(matches!(step, Step::Refused { .. }));
-    assert!(matches!(bench.send(&token("\0a,b\0pencil")), Step::Wait(Need::Bytes)));
+    assert!(matches!(
+        bench.send(&token("\0a,b\0pencil")),
+        Step::Wait(Need::Bytes)
+    ));
     assert_eq!(bench.login.held_bytes(), 0);
 }
 
@@ -95,28 +127,48 @@ fn a_configured_users_keys_are_derived_on_demand_and_once() {
 
 #[test]
 fn a_stored_change_takes_precedence_over_the_configured_password() {
-    assert!(is_accepted(&Bench::with_change(stored("new")).scram("new", str::to_owned)));
+    assert!(is_accepted(
+        &Bench::with_change(stored("new")).scram("new", str::to_owned)
+    ));
     for change in [stored("new"), Change::Deleted] {
-        assert!(matches!(Bench::with_change(change).scram("pencil", str::to_owned), Step::Refused { .. }));
+        assert!(matches!(
+            Bench::with_change(change).scram("pencil", str::to_owned),
+            Step::Refused { .. }
+        ));
     }
 }
 
 #[test]
 fn a_proof_counts_only_for_the_nonce_of_its_challenge() {
     let scram = |echo| Bench::with_change(stored("new")).scram("new", echo);
-    assert!(is_accepted(&scram(|nonce| format!("mine{nonce}"))), "as from an old librdkafka");
+    assert!(
+        is_accepted(&scram(|nonce| format!("mine{nonce}"))),
+        "as from an old librdkafka"
+    );
     assert!(matches!(scram(|_| "mine".to_owned()), Step::Refused { .. }));
-    assert!(matches!(scram(|nonce| format!("{nonce}x")), Step::Refused { .. }));
+    assert!(matches!(
+        scram(|nonce| format!("{nonce}x")),
+        Step::Refused { .. }
+    ));
 }
 
 #[test]
 fn scram_waits_for_current_metadata_and_plain_does_not() {
-    let mut bench = Bench { changes: None, ..Bench::after_handshake("SCRAM-SHA-512", 1) };
-    assert!(matches!(bench.send(&token("n,,n=a=2Cb,r=mine")), Step::Wait(Need::Changes)));
+    let mut bench = Bench {
+        changes: None,
+        ..Bench::after_handshake("SCRAM-SHA-512", 1)
+    };
+    assert!(matches!(
+        bench.send(&token("n,,n=a=2Cb,r=mine")),
+        Step::Wait(Need::Changes)
+    ));
     bench.changes = Some(Changes::new());
     assert!(matches!(bench.send(&[]), Step::Send(_)));
 
-    let mut bench = Bench { changes: None, ..Bench::after_handshake("PLAIN", 0) };
+    let mut bench = Bench {
+        changes: None,
+        ..Bench::after_handshake("PLAIN", 0)
+    };
     assert!(is_accepted(&bench.send(b"\0\0\0\x0b\0a,b\0pencil")));
 }
 

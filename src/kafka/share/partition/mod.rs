@@ -93,7 +93,9 @@ impl Record {
 
     /// The state after its member has given it back.
     fn released(&self, config: &ShareGroupConfig) -> State {
-        match self.deliveries >= config.deliveries_max + i16::from(mutated(Mutation::OneDeliveryTooMany)) {
+        match self.deliveries
+            >= config.deliveries_max + i16::from(mutated(Mutation::OneDeliveryTooMany))
+        {
             true if config.dead_letters => State::Exhausted,
             true => State::Archived,
             false => State::Available,
@@ -176,7 +178,10 @@ impl SharePartition {
             has_changed: false,
             is_told: false,
         };
-        for batch in written.iter().filter(|batch| batch.last >= batch.first && batch.last >= start) {
+        for batch in written
+            .iter()
+            .filter(|batch| batch.last >= batch.first && batch.last >= start)
+        {
             let state = match batch.state {
                 2 if !mutated(Mutation::NewLeaderForgetsAccepted) => State::Acknowledged,
                 // The state does not say why, so this is a guess, as in Kafka.
@@ -187,7 +192,11 @@ impl SharePartition {
             };
             // Any client can write a state, with any numbers.
             partition.fill(batch.first.max(start), State::Available, 0);
-            partition.push(batch.last.min(i64::MAX - 1), state, batch.deliveries.clamp(0, i16::MAX - 1));
+            partition.push(
+                batch.last.min(i64::MAX - 1),
+                state,
+                batch.deliveries.clamp(0, i16::MAX - 1),
+            );
         }
         partition.advance();
         partition
@@ -225,8 +234,17 @@ impl SharePartition {
     fn push(&mut self, last: i64, state: State, deliveries: i16) {
         let first = self.end();
         if last >= first {
-            let record = Record { state, deliveries, holder: None, next: None };
-            self.runs.push(Run { first, last, record });
+            let record = Record {
+                state,
+                deliveries,
+                holder: None,
+                next: None,
+            };
+            self.runs.push(Run {
+                first,
+                last,
+                record,
+            });
         }
     }
 
@@ -238,8 +256,13 @@ impl SharePartition {
     /// The first run that begins at `offset` or later. Divides a run so that none is on both sides.
     fn split(&mut self, offset: i64) -> usize {
         let at = self.runs.partition_point(|run| run.last < offset);
-        let Some(run) = self.runs.get_mut(at).filter(|run| run.first < offset) else { return at };
-        let rest = Run { first: offset, ..run.clone() };
+        let Some(run) = self.runs.get_mut(at).filter(|run| run.first < offset) else {
+            return at;
+        };
+        let rest = Run {
+            first: offset,
+            ..run.clone()
+        };
         run.last = offset - 1;
         self.runs.insert(at + 1, rest);
         at + 1
@@ -249,7 +272,11 @@ impl SharePartition {
     fn change(&mut self, first: i64, last: i64, mut change: impl FnMut(&mut Record)) {
         self.is_told = false;
         let (from, to) = (self.split(first), self.split(last + 1));
-        self.runs.iter_mut().take(to).skip(from).for_each(|run| change(&mut run.record));
+        self.runs
+            .iter_mut()
+            .take(to)
+            .skip(from)
+            .for_each(|run| change(&mut run.record));
     }
 
     /// Forgets finished records at the start, and joins runs in the same state.
@@ -271,7 +298,11 @@ impl SharePartition {
     /// Where to read for a member: the first available record, or the first new one. `None` if the group must finish others
     /// first.
     pub(super) fn position(&self, config: &ShareGroupConfig) -> Option<i64> {
-        let free = self.runs.iter().find(|run| run.record.is_free()).map(|run| run.first);
+        let free = self
+            .runs
+            .iter()
+            .find(|run| run.record.is_free())
+            .map(|run| run.first);
         free.or_else(|| (self.end() - self.start < config.locks_max).then(|| self.end()))
     }
 
@@ -299,13 +330,19 @@ impl SharePartition {
         position: i64,
         batches: &[(i64, i64)],
     ) -> Vec<Acquired> {
-        let Some((_, end_of_read)) = batches.last().copied() else { return Vec::new() };
+        let Some((_, end_of_read)) = batches.last().copied() else {
+            return Vec::new();
+        };
         self.archive_missing(position, batches);
         let mut acquired: Vec<Acquired> = Vec::new();
         let mut left = wanted.records;
         let mut alone = false;
         let last_chance = wanted.config.deliveries_max - 1;
-        for run in self.runs.iter().filter(|run| run.record.is_free() && run.last >= position) {
+        for run in self
+            .runs
+            .iter()
+            .filter(|run| run.record.is_free() && run.last >= position)
+        {
             let is_last_chance = last_chance > 1 && run.record.deliveries >= last_chance;
             let first = run.first.max(position);
             if left <= 0 || first > end_of_read || (is_last_chance && !acquired.is_empty()) {
@@ -313,15 +350,28 @@ impl SharePartition {
             }
             // A record that may be the reason of the failures goes alone, so that the others do not fail with it.
             alone = is_last_chance;
-            let last = run.last.min(end_of_read).min(first + if alone { 1 } else { left } - 1);
+            let last = run
+                .last
+                .min(end_of_read)
+                .min(first + if alone { 1 } else { left } - 1);
             left -= last - first + 1;
-            let deliveries = run.record.deliveries + i16::from(!mutated(Mutation::RedeliveryNotCounted));
-            acquired.push(Acquired { first, last, deliveries });
+            let deliveries =
+                run.record.deliveries + i16::from(!mutated(Mutation::RedeliveryNotCounted));
+            acquired.push(Acquired {
+                first,
+                last,
+                deliveries,
+            });
             if alone {
                 break;
             }
         }
-        let lock = wanted.config.lock_duration * if mutated(Mutation::LocksNeverExpire) { 1000 } else { 1 };
+        let lock = wanted.config.lock_duration
+            * if mutated(Mutation::LocksNeverExpire) {
+                1000
+            } else {
+                1
+            };
         let holder = Some((wanted.member.clone(), wanted.now + lock));
         for one in &acquired {
             self.change(one.first, one.last, |record| {
@@ -347,11 +397,20 @@ impl SharePartition {
             }
             self.fill(first, State::Archived, 0);
             let first = self.end();
-            let last = if wanted.exactly { last.min(first + left - 1) } else { last };
+            let last = if wanted.exactly {
+                last.min(first + left - 1)
+            } else {
+                last
+            };
             self.runs.push(Run {
                 first,
                 last,
-                record: Record { state: State::Acquired, deliveries: 1, holder: holder.clone(), next: None },
+                record: Record {
+                    state: State::Acquired,
+                    deliveries: 1,
+                    holder: holder.clone(),
+                    next: None,
+                },
             });
             left -= last - first + 1;
             match acquired.last_mut() {
@@ -362,7 +421,11 @@ impl SharePartition {
                 {
                     before.last = last;
                 }
-                _ => acquired.push(Acquired { first, last, deliveries: 1 }),
+                _ => acquired.push(Acquired {
+                    first,
+                    last,
+                    deliveries: 1,
+                }),
             }
         }
         self.advance();
@@ -409,16 +472,25 @@ impl SharePartition {
                 );
             }
             if ack.last >= self.end() {
-                let message = "Batch record not found. The last offset in request is past acquired records.";
+                let message =
+                    "Batch record not found. The last offset in request is past acquired records.";
                 return Err((ErrorCode::InvalidRequest, message));
             }
-            for run in self.runs.iter().filter(|run| run.last >= ack.first && run.first <= ack.last) {
+            for run in self
+                .runs
+                .iter()
+                .filter(|run| run.last >= ack.first && run.first <= ack.last)
+            {
                 match &run.record.holder {
                     Some((holder, _)) if run.record.is_held() && **holder == *member => {}
                     Some(_) if run.record.is_held() => {
                         return invalid("Member is not the owner of batch record");
                     }
-                    _ => return invalid("The offset cannot be acknowledged. The offset is not acquired."),
+                    _ => {
+                        return invalid(
+                            "The offset cannot be acknowledged. The offset is not acquired.",
+                        );
+                    }
                 }
             }
             if ack.types.contains(&RENEW) && !config.renews {
@@ -443,8 +515,10 @@ impl SharePartition {
                 self.change(first, last, |record| {
                     let next = match *kind {
                         RENEW => {
-                            record.holder =
-                                record.holder.take().map(|(id, _)| (id, now + config.lock_duration));
+                            record.holder = record
+                                .holder
+                                .take()
+                                .map(|(id, _)| (id, now + config.lock_duration));
                             return;
                         }
                         ACCEPT => State::Acknowledged,
@@ -467,7 +541,10 @@ impl SharePartition {
     /// Takes back the records that `lost` says: at once, but those that become dead letters when that is written.
     fn take_back(&mut self, config: &ShareGroupConfig, lost: impl Fn(&str, Instant) -> bool) {
         for Run { record, .. } in &mut self.runs {
-            let is_lost = record.holder.as_ref().is_some_and(|(holder, until)| lost(holder, *until));
+            let is_lost = record
+                .holder
+                .as_ref()
+                .is_some_and(|(holder, until)| lost(holder, *until));
             if record.is_held() && is_lost {
                 match record.released(config) {
                     State::Exhausted => {
@@ -524,7 +601,8 @@ impl SharePartition {
     /// When `expire` must be called next.
     pub(super) fn next_deadline(&self) -> Option<Instant> {
         let held = self.runs.iter().filter(|run| run.record.is_held());
-        held.map(|run| run.record.holder.as_ref().map(|(_, until)| *until)).fold(None, earliest)
+        held.map(|run| run.record.holder.as_ref().map(|(_, until)| *until))
+            .fold(None, earliest)
     }
 
     /// The log now begins at `offset`.
@@ -546,20 +624,29 @@ impl SharePartition {
         }
         self.writes += 1;
         (self.is_writing, self.has_changed) = (true, false);
-        let mut state =
-            ShareState { epoch, leader_epoch, start: self.start, finished: 0, batches: Vec::new() };
+        let mut state = ShareState {
+            epoch,
+            leader_epoch,
+            start: self.start,
+            finished: 0,
+            batches: Vec::new(),
+        };
         for run in &self.runs {
-            let (next, deliveries) = match run.record.next.map_or(run.record.state, |(next, _)| next) {
-                State::Acquired => (State::Available, run.record.deliveries - 1),
-                next => (next, run.record.deliveries),
-            };
+            let (next, deliveries) =
+                match run.record.next.map_or(run.record.state, |(next, _)| next) {
+                    State::Acquired => (State::Available, run.record.deliveries - 1),
+                    next => (next, run.record.deliveries),
+                };
             if next.is_finished() && state.batches.is_empty() {
                 state.start = run.last + 1;
                 continue;
             }
             let state_code = next.code();
             let count = i32::try_from(run.last - run.first + 1).unwrap_or(i32::MAX);
-            state.finished = state.finished.saturating_add(if next.is_finished() { count } else { 0 });
+            state.finished =
+                state
+                    .finished
+                    .saturating_add(if next.is_finished() { count } else { 0 });
             match state.batches.last_mut() {
                 Some(last) if (last.state, last.deliveries) == (state_code, deliveries) => {
                     last.last = run.last
@@ -608,9 +695,17 @@ impl SharePartition {
     ) -> ClusterEvent {
         self.is_told = true;
         let count = |run: &Run| (run.last - run.first + 1) as u64;
-        let is_finished = |record: &Record| record.next.map_or(record.state, |(next, _)| next).is_finished();
+        let is_finished = |record: &Record| {
+            record
+                .next
+                .map_or(record.state, |(next, _)| next)
+                .is_finished()
+        };
         let held = self.runs.iter().filter(|run| run.record.is_held());
-        let returned = self.runs.iter().filter(|run| run.record.is_free() && run.record.deliveries > 0);
+        let returned = self
+            .runs
+            .iter()
+            .filter(|run| run.record.is_free() && run.record.deliveries > 0);
         ClusterEvent::SharedRecords {
             group: group.to_owned(),
             topic: tp.topic,
@@ -618,7 +713,12 @@ impl SharePartition {
             leader_epoch: epoch,
             start: Offset(self.start),
             end: Offset(self.end()),
-            finished: self.runs.iter().filter(|run| is_finished(&run.record)).map(count).sum(),
+            finished: self
+                .runs
+                .iter()
+                .filter(|run| is_finished(&run.record))
+                .map(count)
+                .sum(),
             acquired: held.clone().map(count).sum(),
             held: held
                 .take(ENTRIES_TOLD)
@@ -635,7 +735,13 @@ impl SharePartition {
                 .collect(),
             returned: returned
                 .take(ENTRIES_TOLD)
-                .map(|run| (Offset(run.first), Offset(run.last), run.record.deliveries.unsigned_abs().into()))
+                .map(|run| {
+                    (
+                        Offset(run.first),
+                        Offset(run.last),
+                        run.record.deliveries.unsigned_abs().into(),
+                    )
+                })
                 .collect(),
         }
     }

@@ -10,13 +10,27 @@ use tabmq_base::types::BrokerId;
 
 fn config() -> ShareGroupConfig {
     let broker = BrokerConfig::new(Profile::Kafka, BrokerId(1), vec![BrokerId(1)]);
-    ShareGroupConfig { locks_max: 40, ..ShareGroupConfig::new(&broker, &SortedMap::new()) }
+    ShareGroupConfig {
+        locks_max: 40,
+        ..ShareGroupConfig::new(&broker, &SortedMap::new())
+    }
 }
 
-fn take(partition: &mut SharePartition, member: &str, records: i64, read: &[(i64, i64)]) -> Vec<Acquired> {
+fn take(
+    partition: &mut SharePartition,
+    member: &str,
+    records: i64,
+    read: &[(i64, i64)],
+) -> Vec<Acquired> {
     let config = config();
-    let Some(position) = partition.position(&config) else { return Vec::new() };
-    let read: Vec<_> = read.iter().copied().filter(|(_, last)| *last >= position).collect();
+    let Some(position) = partition.position(&config) else {
+        return Vec::new();
+    };
+    let read: Vec<_> = read
+        .iter()
+        .copied()
+        .filter(|(_, last)| *last >= position)
+        .collect();
     let wanted = Wanted {
         now: Instant(0),
         member: &Rc::from(member),
@@ -35,8 +49,15 @@ fn ack(
     last: i64,
     kind: i8,
 ) -> Result<(), ErrorCode> {
-    let ack = Ack { first, last, types: vec![kind] };
-    partition.acknowledge(Instant(0), member, &[ack], &config()).map(|_| ()).map_err(|(error, _)| error)
+    let ack = Ack {
+        first,
+        last,
+        types: vec![kind],
+    };
+    partition
+        .acknowledge(Instant(0), member, &[ack], &config())
+        .map(|_| ())
+        .map_err(|(error, _)| error)
 }
 
 #[test]
@@ -44,9 +65,19 @@ fn an_acknowledgement_is_refused_unless_the_member_has_all_of_the_records() {
     let mut partition = SharePartition::new(5, &[], &config());
     let invalid = Err(ErrorCode::InvalidRecordState);
     assert_eq!(ack(&mut partition, "a", 5, 5, ACCEPT), invalid);
-    assert_eq!(take(&mut partition, "a", 4, &[(0, 9)]), [Acquired { first: 5, last: 8, deliveries: 1 }]);
+    assert_eq!(
+        take(&mut partition, "a", 4, &[(0, 9)]),
+        [Acquired {
+            first: 5,
+            last: 8,
+            deliveries: 1
+        }]
+    );
     assert_eq!(ack(&mut partition, "b", 5, 5, ACCEPT), invalid);
-    assert_eq!(ack(&mut partition, "a", 8, 9, ACCEPT), Err(ErrorCode::InvalidRequest));
+    assert_eq!(
+        ack(&mut partition, "a", 8, 9, ACCEPT),
+        Err(ErrorCode::InvalidRequest)
+    );
     assert_eq!(ack(&mut partition, "a", 5, 6, ACCEPT), Ok(()));
     assert_eq!(ack(&mut partition, "a", 6, 7, ACCEPT), invalid);
     // What the group has finished before is finished.
@@ -71,27 +102,54 @@ fn an_acknowledgement_takes_effect_when_it_is_written() {
 
 #[test]
 fn a_record_before_its_last_delivery_goes_alone_and_is_archived_after_it() {
-    let batch = StateBatch { first: 0, last: 2, state: 0, deliveries: 4 };
+    let batch = StateBatch {
+        first: 0,
+        last: 2,
+        state: 0,
+        deliveries: 4,
+    };
     let mut partition = SharePartition::new(0, &[batch], &config());
     for offset in 0..3 {
-        let alone = [Acquired { first: offset, last: offset, deliveries: 5 }];
+        let alone = [Acquired {
+            first: offset,
+            last: offset,
+            deliveries: 5,
+        }];
         assert_eq!(take(&mut partition, "a", 10, &[(0, 9)]), alone);
     }
     partition.release("a", &config());
-    assert_eq!((partition.start, partition.position(&config())), (3, Some(3)));
+    assert_eq!(
+        (partition.start, partition.position(&config())),
+        (3, Some(3))
+    );
 }
 
 #[test]
 fn a_late_acknowledgement_waits_until_the_end_of_its_record_is_written() {
-    let batch = StateBatch { first: 0, last: 0, state: 0, deliveries: 4 };
+    let batch = StateBatch {
+        first: 0,
+        last: 0,
+        state: 0,
+        deliveries: 4,
+    };
     let mut partition = SharePartition::new(0, &[batch], &config());
     take(&mut partition, "a", 1, &[(0, 0)]);
     partition.release("a", &config());
-    let late = [Ack { first: 0, last: 0, types: vec![ACCEPT] }];
-    assert_eq!(partition.acknowledge(Instant(0), "a", &late, &config()), Ok(Some(1)));
+    let late = [Ack {
+        first: 0,
+        last: 0,
+        types: vec![ACCEPT],
+    }];
+    assert_eq!(
+        partition.acknowledge(Instant(0), "a", &late, &config()),
+        Ok(Some(1))
+    );
     partition.begin_write(0, 1).unwrap();
     partition.end_write(true);
-    assert_eq!(partition.acknowledge(Instant(0), "a", &late, &config()), Ok(None));
+    assert_eq!(
+        partition.acknowledge(Instant(0), "a", &late, &config()),
+        Ok(None)
+    );
 }
 
 #[test]
@@ -100,15 +158,28 @@ fn a_delivery_that_ends_with_the_leader_does_not_count() {
     let first = take(&mut partition, "a", 1, &[(0, 0)]);
     let state = partition.begin_write(0, 1).unwrap();
     assert_eq!(
-        take(&mut SharePartition::new(state.start, &state.batches, &config()), "a", 1, &[(0, 0)]),
+        take(
+            &mut SharePartition::new(state.start, &state.batches, &config()),
+            "a",
+            1,
+            &[(0, 0)]
+        ),
         first
     );
 }
 
 #[test]
 fn a_record_is_dead_when_that_is_written_and_stays_so_until_it_is_buried() {
-    let config = ShareGroupConfig { dead_letters: true, ..config() };
-    let batch = StateBatch { first: 0, last: 0, state: 0, deliveries: 4 };
+    let config = ShareGroupConfig {
+        dead_letters: true,
+        ..config()
+    };
+    let batch = StateBatch {
+        first: 0,
+        last: 0,
+        state: 0,
+        deliveries: 4,
+    };
     let mut partition = SharePartition::new(0, &[batch], &config);
     take(&mut partition, "a", 1, &[(0, 9)]);
     take(&mut partition, "a", 1, &[(1, 1)]);
@@ -118,14 +189,30 @@ fn a_record_is_dead_when_that_is_written_and_stays_so_until_it_is_buried() {
     partition.end_write(false);
     partition.expire(Instant(1), &config);
     take(&mut partition, "b", 1, &[(1, 1)]);
-    let reject = Ack { first: 1, last: 1, types: vec![REJECT] };
-    partition.acknowledge(Instant(1), "b", &[reject], &config).unwrap();
+    let reject = Ack {
+        first: 1,
+        last: 1,
+        types: vec![REJECT],
+    };
+    partition
+        .acknowledge(Instant(1), "b", &[reject], &config)
+        .unwrap();
     let state = partition.begin_write(0, 1).unwrap();
     assert_eq!((state.start, state.finished), (0, 0));
     partition.end_write(true);
     let dead = [
-        Dead { first: 0, last: 0, deliveries: 5, rejected: false },
-        Dead { first: 1, last: 1, deliveries: 2, rejected: true },
+        Dead {
+            first: 0,
+            last: 0,
+            deliveries: 5,
+            rejected: false,
+        },
+        Dead {
+            first: 1,
+            last: 1,
+            deliveries: 2,
+            rejected: true,
+        },
     ];
     assert_eq!(partition.dead(), dead);
     // The next leader has the same to do.
@@ -142,7 +229,10 @@ fn an_event_says_who_has_which_records_and_which_nobody_has_any_more() {
     take(&mut partition, "b", 1, &[(0, 9)]);
     ack(&mut partition, "a", 0, 0, ACCEPT).unwrap();
     partition.release("b", &config());
-    let tp = TopicPartition { topic: "orders".into(), partition: 0.into() };
+    let tp = TopicPartition {
+        topic: "orders".into(),
+        partition: 0.into(),
+    };
     let event = partition.event("g", tp.clone(), LeaderEpoch(4), Skew::default());
     let until = config().lock_duration.as_millis() as i64;
     let held = HeldRecords {
@@ -168,7 +258,10 @@ fn an_event_says_who_has_which_records_and_which_nobody_has_any_more() {
     assert!(!partition.has_news());
     partition.begin_write(0, 4);
     partition.end_write(true);
-    assert!(partition.has_news(), "the group has finished the first record");
+    assert!(
+        partition.has_news(),
+        "the group has finished the first record"
+    );
 }
 
 #[derive(Debug, Clone)]

@@ -60,7 +60,13 @@ impl Extent {
     pub fn of(indexed: &Chunk) -> Extent {
         let mut bytes = &indexed.bytes[..];
         let (file, start, end) = (FileId(bytes.get_u32()), bytes.get_u32(), bytes.get_u32());
-        Extent { first: indexed.base, last: Offset(bytes.get_i64()), file, start, end }
+        Extent {
+            first: indexed.base,
+            last: Offset(bytes.get_i64()),
+            file,
+            start,
+            end,
+        }
     }
 
     pub fn to_chunk(self) -> Chunk {
@@ -69,7 +75,10 @@ impl Extent {
             bytes.put_u32(number);
         }
         bytes.put_i64(self.last.0);
-        Chunk { base: self.first, bytes: bytes.into() }
+        Chunk {
+            base: self.first,
+            bytes: bytes.into(),
+        }
     }
 
     /// The bytes from a damaged head to the next whole one are taken for one chunk, which its log then checks.
@@ -83,7 +92,11 @@ impl Extent {
             let (base, size) = head.unwrap_or_else(|| self.guess_head(&rest, least));
             let bytes = rest.split_to(size).slice(size.min(HEAD_BYTES as usize)..);
             let end = self.end - rest.len() as u32;
-            found.push(Placed { chunk: Chunk { base, bytes }, start, end });
+            found.push(Placed {
+                chunk: Chunk { base, bytes },
+                start,
+                end,
+            });
             (start, least) = (end, base.plus(1));
         }
         Ok(found)
@@ -96,19 +109,34 @@ impl Extent {
             base_at(at).filter(|base| *base > least && *base <= self.last)?;
             head_of(&bytes[at..]).map(|(base, _)| (base.plus(-1), at))
         };
-        let (most, size) =
-            (HEAD_BYTES as usize..bytes.len()).find_map(next_at).unwrap_or((self.last, bytes.len()));
+        let (most, size) = (HEAD_BYTES as usize..bytes.len())
+            .find_map(next_at)
+            .unwrap_or((self.last, bytes.len()));
         // A chunk begins with its base, too. A guess that is too low would hide the end of the chunk before.
         let is_there = bytes.get(HEAD_BYTES as usize + MAGIC_AT) == Some(&2);
-        let base = base_at(HEAD_BYTES as usize).filter(|base| is_there && (least..=most).contains(base));
-        (if least == self.first { least } else { base.unwrap_or(most) }, size)
+        let base =
+            base_at(HEAD_BYTES as usize).filter(|base| is_there && (least..=most).contains(base));
+        (
+            if least == self.first {
+                least
+            } else {
+                base.unwrap_or(most)
+            },
+            size,
+        )
     }
 
     /// The part that has these chunks of it, if there are any.
     pub fn part(self, chunks: &[Placed]) -> Option<Extent> {
         let (first, last) = (chunks.first()?, chunks.last()?);
         let (start, end) = (first.start, last.end);
-        Some(Extent { first: first.chunk.base, last: last.chunk.base, file: self.file, start, end })
+        Some(Extent {
+            first: first.chunk.base,
+            last: last.chunk.base,
+            file: self.file,
+            start,
+            end,
+        })
     }
 }
 
@@ -125,7 +153,13 @@ pub fn label(log: LogId) -> Vec<u8> {
     let (mut label, mut body) = (Vec::new(), log.topic_id.0.as_bytes().to_vec());
     body.put_i32(log.partition.0);
     body.put_u32(crc32c(&body));
-    put_head(&mut label, &Chunk { base: LABEL_BASE, bytes: body.clone().into() });
+    put_head(
+        &mut label,
+        &Chunk {
+            base: LABEL_BASE,
+            bytes: body.clone().into(),
+        },
+    );
     label.extend(body);
     label
 }
@@ -134,7 +168,10 @@ pub fn label(log: LogId) -> Vec<u8> {
 pub fn labelled(bytes: &[u8]) -> Option<LogId> {
     let (topic_id, mut rest) = bytes.get(HEAD_BYTES as usize..)?.split_first_chunk()?;
     let partition = PartitionIndex(rest.try_get_i32().ok()?);
-    let log = LogId { topic_id: TopicId(Uuid::from_bytes(*topic_id)), partition };
+    let log = LogId {
+        topic_id: TopicId(Uuid::from_bytes(*topic_id)),
+        partition,
+    };
     bytes.starts_with(&label(log)).then_some(log)
 }
 
@@ -150,6 +187,9 @@ pub fn is_torn(bytes: &[u8]) -> bool {
 
 fn read_head(bytes: &[u8]) -> Option<(Offset, usize)> {
     let mut head = bytes.get(..HEAD_BYTES as usize)?;
-    let (base, size) = (Offset(head.get_i64()), head.get_u32().checked_add(HEAD_BYTES)? as usize);
+    let (base, size) = (
+        Offset(head.get_i64()),
+        head.get_u32().checked_add(HEAD_BYTES)? as usize,
+    );
     (head.get_u32() == crc32c(&bytes[..12])).then_some((base, size))
 }

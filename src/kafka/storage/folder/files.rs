@@ -52,7 +52,9 @@ pub trait Files {
 
 /// Fails if another program has truncated a file of this size. A write at its former end would hide that behind zeros.
 pub(super) fn check_size(files: &mut dyn Files, file: FileId, size: u64) -> Result<(), IoError> {
-    let Some(last) = size.checked_sub(1) else { return Ok(()) };
+    let Some(last) = size.checked_sub(1) else {
+        return Ok(());
+    };
     // A byte that exists differs from one of the two.
     for unread in [[0xfe], [0xfd]] {
         let mut byte = unread;

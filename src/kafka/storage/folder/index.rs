@@ -52,7 +52,10 @@ impl Index {
 
     /// Reads a file of `size` bytes, and changes nothing. Also returns how many bytes of each data file its entries have
     /// listed, including what later entries have deleted.
-    pub fn open(files: &mut dyn Files, size: u64) -> Result<(Index, SortedMap<FileId, u32>), IoError> {
+    pub fn open(
+        files: &mut dyn Files,
+        size: u64,
+    ) -> Result<(Index, SortedMap<FileId, u32>), IoError> {
         let (mut index, mut bytes) = (Index::default(), vec![0; size as usize]);
         files.read(FileId::INDEX, 0, &mut bytes)?;
         let (mut at, mut listed, mut has_start) = (0, SortedMap::new(), false);
@@ -78,7 +81,11 @@ impl Index {
 
     /// Removes a torn entry from the end of a file of `size` bytes.
     pub fn cut_torn(&self, files: &mut dyn Files, size: u64) -> Result<(), IoError> {
-        if size > self.size { files.truncate(FileId::INDEX, self.size) } else { Ok(()) }
+        if size > self.size {
+            files.truncate(FileId::INDEX, self.size)
+        } else {
+            Ok(())
+        }
     }
 
     pub fn commit(&mut self, files: &mut dyn Files, changes: &[Change]) -> Result<(), IoError> {
@@ -123,8 +130,15 @@ impl Index {
         if body.get_u8() == SMALL_VALUE {
             let key_bytes = body.get_u32() as usize;
             let (key, value) = body.split_at(key_bytes);
-            let (key, value) = (String::from_utf8_lossy(key).into_owned(), Bytes::copy_from_slice(value));
-            self.contents.execute(IoOp::WriteMeta { key, value, flush: false });
+            let (key, value) = (
+                String::from_utf8_lossy(key).into_owned(),
+                Bytes::copy_from_slice(value),
+            );
+            self.contents.execute(IoOp::WriteMeta {
+                key,
+                value,
+                flush: false,
+            });
             return;
         }
         for mut change in entry::decode(&Bytes::copy_from_slice(body)) {
@@ -165,7 +179,15 @@ fn put_changes(to: &mut Vec<u8>, changes: &[Change]) {
 }
 
 fn put_small_value(to: &mut Vec<u8>, key: &str, value: &[u8]) {
-    put_entry(to, &[&[SMALL_VALUE], &(key.len() as u32).to_be_bytes(), key.as_bytes(), value]);
+    put_entry(
+        to,
+        &[
+            &[SMALL_VALUE],
+            &(key.len() as u32).to_be_bytes(),
+            key.as_bytes(),
+            value,
+        ],
+    );
 }
 
 fn put_entry(to: &mut Vec<u8>, parts: &[&[u8]]) {
@@ -187,5 +209,6 @@ fn body_of(bytes: &[u8]) -> Option<&[u8]> {
     let (mut head, rest) = bytes.split_at_checked(HEAD_BYTES)?;
     let (size, sum) = (head.get_u32() as usize, head.get_u32());
     let is_head = size > 0 && head.get_u32() == crc32c(&bytes[..8]);
-    rest.get(..size).filter(|body| is_head && crc32c(body) == sum)
+    rest.get(..size)
+        .filter(|body| is_head && crc32c(body) == sum)
 }

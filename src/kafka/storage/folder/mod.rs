@@ -99,11 +99,16 @@ impl Folder {
         let (mut results, mut flushed, mut logs) = (Vec::new(), Vec::new(), SortedSet::new());
         for (io, op) in ops {
             let result = match &op {
-                IoOp::Read { log, from, bytes_max } => self.read(*log, *from, *bytes_max).map(IoResult::Read),
+                IoOp::Read {
+                    log,
+                    from,
+                    bytes_max,
+                } => self.read(*log, *from, *bytes_max).map(IoResult::Read),
                 // Opening relies on it that a power cut takes at most one write of the metadata log from the index.
-                IoOp::Append { log: LogId::METADATA, .. }
-                    if logs.contains(&LogId::METADATA) && self.files.sync(FileId::INDEX).is_err() =>
-                {
+                IoOp::Append {
+                    log: LogId::METADATA,
+                    ..
+                } if logs.contains(&LogId::METADATA) && self.files.sync(FileId::INDEX).is_err() => {
                     self.poisoned.insert(LogId::METADATA);
                     Err(IoError::Poisoned)
                 }
@@ -140,21 +145,31 @@ impl Folder {
         loop {
             // The extent that has `at`, and the next.
             let near = self.index.contents.read(log, at, 0);
-            let Some(extent) = near.first().map(Extent::of) else { return Ok(found) };
+            let Some(extent) = near.first().map(Extent::of) else {
+                return Ok(found);
+            };
             let chunks = extent.read(&mut *self.files)?;
-            let first = chunks.partition_point(|placed| placed.chunk.base <= from).saturating_sub(1);
+            let first = chunks
+                .partition_point(|placed| placed.chunk.base <= from)
+                .saturating_sub(1);
             let is_alone = chunks.len() == 1;
             for placed in &chunks[first..] {
                 let Chunk { base, bytes } = &placed.chunk;
                 // A slice would keep the whole extent in memory.
-                let bytes = if is_alone { bytes.clone() } else { Bytes::copy_from_slice(bytes) };
+                let bytes = if is_alone {
+                    bytes.clone()
+                } else {
+                    Bytes::copy_from_slice(bytes)
+                };
                 size += bytes.len();
                 found.push(Chunk { base: *base, bytes });
                 if size >= bytes_max && found.len() >= 2 {
                     return Ok(found);
                 }
             }
-            let Some(next) = near.get(1) else { return Ok(found) };
+            let Some(next) = near.get(1) else {
+                return Ok(found);
+            };
             at = next.base;
         }
     }
@@ -208,13 +223,16 @@ impl Folder {
         let (mut changes, mut additions) = (Vec::new(), Vec::new());
         Change::each_of(op.clone(), &mut |change| changes.push(change));
         // Only the last change of an operation has chunks.
-        let Some(change) = changes.last_mut() else { return Ok(()) };
+        let Some(change) = changes.last_mut() else {
+            return Ok(());
+        };
         let (log, replaces) = (change.log, change.deletes());
         let end_before = self.last_extent(log).map(|last| (last.file, last.end));
         self.place(change, &mut additions)?;
         // A truncated file is still written, so that the next start finds a hole and not a torn write.
-        let sizes =
-            additions.iter().try_for_each(|it| files::check_size(&mut *self.files, it.file, it.at.into()));
+        let sizes = additions
+            .iter()
+            .try_for_each(|it| files::check_size(&mut *self.files, it.file, it.at.into()));
         if !matches!(sizes, Ok(()) | Err(IoError::Deleted)) {
             return sizes;
         }
@@ -225,16 +243,28 @@ impl Folder {
             if result.is_ok() {
                 self.data.insert(
                     file,
-                    DataFile { log, size: at + bytes.len() as u32, is_synced: false, is_closed: false },
+                    DataFile {
+                        log,
+                        size: at + bytes.len() as u32,
+                        is_synced: false,
+                        is_closed: false,
+                    },
                 );
             } else {
                 // If the bytes stay, the index does not name them.
-                let _ = if at == 0 { self.files.remove(file) } else { self.files.truncate(file, at.into()) };
+                let _ = if at == 0 {
+                    self.files.remove(file)
+                } else {
+                    self.files.truncate(file, at.into())
+                };
             }
         }
         if replaces
             && let Some(last) = self.last_extent(log)
-            && self.data.get(&last.file).is_some_and(|file| file.size > last.end)
+            && self
+                .data
+                .get(&last.file)
+                .is_some_and(|file| file.size > last.end)
             && end_before.is_some_and(|before| before != (last.file, last.end))
         {
             self.overlong.retain(|(file, _)| *file != last.file);
@@ -264,7 +294,11 @@ impl Folder {
         if let (Some(first), Some(last)) = (chunks.first(), chunks.last()) {
             // A chunk replaces one with its base.
             let put = first.base..last.base.plus(1);
-            gone = if gone.is_empty() { put } else { gone.start.min(put.start)..gone.end.max(put.end) };
+            gone = if gone.is_empty() {
+                put
+            } else {
+                gone.start.min(put.start)..gone.end.max(put.end)
+            };
         }
         if gone.is_empty() {
             return Ok(());
@@ -278,23 +312,41 @@ impl Folder {
                 || change.rows.iter().any(|row| row.base == chunk.base);
             let previous = open.filter(|open| {
                 let is_last = !additions.is_empty()
-                    || self.data.get(&open.file).is_some_and(|file| file.size == open.end && !file.is_closed);
+                    || self
+                        .data
+                        .get(&open.file)
+                        .is_some_and(|file| file.size == open.end && !file.is_closed);
                 is_last && !begins_segment && open.end < FILE_BYTES_MAX
             });
-            let (file, start) =
-                previous.map_or((self.next_file, LABEL_BYTES), |previous| (previous.file, previous.end));
+            let (file, start) = previous.map_or((self.next_file, LABEL_BYTES), |previous| {
+                (previous.file, previous.end)
+            });
             if previous.is_none() {
                 self.next_file.0 += 1;
-                additions.push(Addition { file, at: 0, bytes: extent::label(log) });
+                additions.push(Addition {
+                    file,
+                    at: 0,
+                    bytes: extent::label(log),
+                });
             }
-            let mut extent = Extent { first: chunk.base, last: chunk.base, file, start, end: start + size };
+            let mut extent = Extent {
+                first: chunk.base,
+                last: chunk.base,
+                file,
+                start,
+                end: start + size,
+            };
             match previous.filter(|previous| extent.end - previous.start <= EXTENT_BYTES_MAX) {
                 Some(previous) => (extent.first, extent.start) = (previous.first, previous.start),
                 None => change.chunks.extend(open.map(Extent::to_chunk)),
             }
             open = Some(extent);
             if additions.last().is_none_or(|last| last.file != file) {
-                additions.push(Addition { file, at: start, bytes: Vec::new() });
+                additions.push(Addition {
+                    file,
+                    at: start,
+                    bytes: Vec::new(),
+                });
             }
             if let Some(Addition { bytes, .. }) = additions.last_mut() {
                 bytes.reserve(size as usize);
@@ -305,7 +357,12 @@ impl Folder {
         change.chunks.extend(open.map(Extent::to_chunk));
         change.chunks.extend(after.map(Extent::to_chunk));
         // A plain append deletes nothing, and its entry is shorter.
-        if self.index.contents.below(log, gone.end).is_some_and(|last| last.base >= gone.start) {
+        if self
+            .index
+            .contents
+            .below(log, gone.end)
+            .is_some_and(|last| last.base >= gone.start)
+        {
             change.chunks_gone = gone;
         }
         Ok(())
@@ -319,7 +376,9 @@ impl Folder {
         bases: Range<Offset>,
     ) -> Result<Option<Extent>, IoError> {
         let extent = self.index.contents.below(log, end).as_ref().map(Extent::of);
-        let Some(extent) = extent.filter(|extent| extent.last >= bases.start) else { return Ok(None) };
+        let Some(extent) = extent.filter(|extent| extent.last >= bases.start) else {
+            return Ok(None);
+        };
         if bases.contains(&extent.first) && bases.contains(&extent.last) {
             return Ok(Some(extent));
         }
@@ -334,7 +393,12 @@ impl Folder {
             return self.index.commit(&mut *self.files, changes);
         };
         let files_of = |index: &Index| -> SortedSet<FileId> {
-            index.contents.chunks(deletion.log).iter().map(|extent| Extent::of(extent).file).collect()
+            index
+                .contents
+                .chunks(deletion.log)
+                .iter()
+                .map(|extent| Extent::of(extent).file)
+                .collect()
         };
         let before = files_of(&self.index);
         self.index.commit(&mut *self.files, changes)?;
@@ -360,7 +424,9 @@ impl Folder {
     /// What can't be removed now is tried again after the next operation.
     fn remove_unused(&mut self) {
         // Or a power cut could bring back an index that names the files.
-        if !(self.unused.is_empty() && self.overlong.is_empty()) && self.files.sync(FileId::INDEX).is_ok() {
+        if !(self.unused.is_empty() && self.overlong.is_empty())
+            && self.files.sync(FileId::INDEX).is_ok()
+        {
             self.overlong.retain(|(file, size)| {
                 self.data.contains_key(file)
                     && self

@@ -61,7 +61,10 @@ impl Folder {
     /// whole: it would forget topics, and then delete their records.
     pub fn inspect(mut files: Box<dyn Files>, is_only_voter: bool) -> Result<Folder, IoError> {
         let sizes: SortedMap<FileId, u64> = files.list()?.into_iter().collect();
-        let data_files: Vec<FileId> = sizes.range(FileId::FIRST_DATA..).map(|(file, _)| *file).collect();
+        let data_files: Vec<FileId> = sizes
+            .range(FileId::FIRST_DATA..)
+            .map(|(file, _)| *file)
+            .collect();
         let (index, listed) = match sizes.get(&FileId::INDEX) {
             Some(size) => Index::open(&mut *files, *size)?,
             None if data_files.is_empty() => Default::default(),
@@ -78,7 +81,10 @@ impl Folder {
             refused_bytes: 0,
             unused: Vec::from_iter(sizes.get(&FileId::NEXT_INDEX).map(|_| FileId::NEXT_INDEX)),
             overlong: Vec::new(),
-            findings: Findings { sizes, ..Findings::default() },
+            findings: Findings {
+                sizes,
+                ..Findings::default()
+            },
             is_repaired: false,
         };
         for log in folder.index.contents.log_ids() {
@@ -92,7 +98,12 @@ impl Folder {
             }
         }
         // Files without a label do not say which of them has the metadata log.
-        let unknown = folder.findings.unlisted.iter().filter(|unlisted| unlisted.log.is_none()).count();
+        let unknown = folder
+            .findings
+            .unlisted
+            .iter()
+            .filter(|unlisted| unlisted.log.is_none())
+            .count();
         if unknown > 1 && !folder.index.contents.has_log(LogId::METADATA) {
             return Err(refusal(SHORT_INDEX));
         }
@@ -143,7 +154,9 @@ impl Folder {
             false
         });
         for (log, offsets) in &self.findings.missing {
-            let Some(opening) = opened.logs.get_mut(log) else { continue };
+            let Some(opening) = opened.logs.get_mut(log) else {
+                continue;
+            };
             opening.note_missing(offsets.clone());
             // A torn write takes only the last chunk.
             if offsets.end > offsets.start.plus(1) {
@@ -159,12 +172,21 @@ impl Folder {
 
     /// The files that were set aside, with their sizes, unless `tell_logs` has found their log.
     pub fn take_set_aside(&mut self) -> Vec<(FileId, u64)> {
-        let unlisted = self.findings.unlisted.drain(..).filter(|unlisted| !unlisted.is_restored);
-        unlisted.map(|unlisted| (unlisted.file, unlisted.bytes)).collect()
+        let unlisted = self
+            .findings
+            .unlisted
+            .drain(..)
+            .filter(|unlisted| !unlisted.is_restored);
+        unlisted
+            .map(|unlisted| (unlisted.file, unlisted.bytes))
+            .collect()
     }
 
     fn size_of(&self, file: FileId) -> u32 {
-        self.findings.sizes.get(&file).map_or(0, |size| u32::try_from(*size).unwrap_or(u32::MAX))
+        self.findings
+            .sizes
+            .get(&file)
+            .map_or(0, |size| u32::try_from(*size).unwrap_or(u32::MAX))
     }
 
     /// Compares a log's extents with the sizes of their files.
@@ -178,16 +200,32 @@ impl Folder {
         for extent in self.index.contents.chunks(log).iter().map(Extent::of) {
             let (file, size) = (extent.file, self.size_of(extent.file));
             let is_closed = size < listed_end(file);
-            self.data.insert(file, DataFile { log, size, is_synced: size == 0, is_closed });
+            self.data.insert(
+                file,
+                DataFile {
+                    log,
+                    size,
+                    is_synced: size == 0,
+                    is_closed,
+                },
+            );
             if size < extent.end && is_only_voter && log.topic_id == TopicId::METADATA {
-                let why = format!("its file number {}, of the metadata log, is missing or too short", file.0);
+                let why = format!(
+                    "its file number {}, of the metadata log, is missing or too short",
+                    file.0
+                );
                 return Err(refusal(&why));
             } else if size < extent.end {
                 self.check_short(log, extent)?;
             }
         }
-        match self.last_extent(log).filter(|last| self.size_of(last.file) > last.end) {
-            Some(last) if listed_end(last.file) > last.end => self.overlong.push((last.file, last.end)),
+        match self
+            .last_extent(log)
+            .filter(|last| self.size_of(last.file) > last.end)
+        {
+            Some(last) if listed_end(last.file) > last.end => {
+                self.overlong.push((last.file, last.end))
+            }
             Some(last) => self.check_unlisted(last.file, last.end)?,
             None => {}
         }
@@ -197,15 +235,31 @@ impl Folder {
     /// Finds the offsets of an extent that its file lacks.
     fn check_short(&mut self, log: LogId, extent: Extent) -> Result<(), IoError> {
         let size = self.size_of(extent.file);
-        let left = if size > extent.start { extent.read(&mut *self.files)? } else { Vec::new() };
-        let last = left.iter().rev().find_map(|placed| intact_batches(&placed.chunk, true).pop());
+        let left = if size > extent.start {
+            extent.read(&mut *self.files)?
+        } else {
+            Vec::new()
+        };
+        let last = left
+            .iter()
+            .rev()
+            .find_map(|placed| intact_batches(&placed.chunk, true).pop());
         let from = last.map_or(extent.first, |(header, _)| header.next_offset());
         let (contents, later) = (&self.index.contents, extent.last.plus(1));
-        let next = contents.within(log, &(later..ALL.end)).first().map(|next| next.base);
-        let to = next.or(contents.last_base(log)).map_or(later, |next| next.max(later));
+        let next = contents
+            .within(log, &(later..ALL.end))
+            .first()
+            .map(|next| next.base);
+        let to = next
+            .or(contents.last_base(log))
+            .map_or(later, |next| next.max(later));
         self.findings.missing.push((log, from..to));
         let bytes = (extent.end - size.max(extent.start)).into();
-        self.findings.cuts.push(Cut { file: extent.file, near: from, bytes });
+        self.findings.cuts.push(Cut {
+            file: extent.file,
+            near: from,
+            bytes,
+        });
         Ok(())
     }
 
@@ -213,9 +267,16 @@ impl Folder {
     fn check_unlisted(&mut self, file: FileId, start: u32) -> Result<(), IoError> {
         let mut label = [0; LABEL_BYTES as usize];
         self.files.read(file, 0, &mut label)?;
-        let (labelled, owner) = (extent::labelled(&label), self.data.get(&file).map(|data| data.log));
+        let (labelled, owner) = (
+            extent::labelled(&label),
+            self.data.get(&file).map(|data| data.log),
+        );
         let (log, is_deleted) = (owner.or(labelled), start > 0 && owner.is_none());
-        let start = if labelled.is_some() { start.max(LABEL_BYTES) } else { start };
+        let start = if labelled.is_some() {
+            start.max(LABEL_BYTES)
+        } else {
+            start
+        };
         let size = self.size_of(file).saturating_sub(start);
         let mut bytes = vec![0; size.min(UNLISTED_BYTES_MAX) as usize];
         self.files.read(file, start.into(), &mut bytes)?;
@@ -225,7 +286,8 @@ impl Folder {
             return Ok(());
         }
         // One write would have put these batches into one chunk.
-        let are_two_writes = |pair: &[Chunk]| pair[0].bytes.len() + pair[1].bytes.len() <= CHUNK_BYTES_MAX;
+        let are_two_writes =
+            |pair: &[Chunk]| pair[0].bytes.len() + pair[1].bytes.len() <= CHUNK_BYTES_MAX;
         if log == Some(LogId::METADATA) && chunks.windows(2).any(are_two_writes) {
             return Err(refusal(SHORT_INDEX));
         }
@@ -247,13 +309,21 @@ impl Folder {
 
     fn is_continued_by(&self, log: LogId, chunks: &[Chunk]) -> bool {
         let is_next = |first: &Chunk| {
-            self.last_extent(log).is_none_or(|last| last.last < first.base)
-                && self.index.contents.last_base(log).is_none_or(|segment| segment <= first.base)
+            self.last_extent(log)
+                .is_none_or(|last| last.last < first.base)
+                && self
+                    .index
+                    .contents
+                    .last_base(log)
+                    .is_none_or(|segment| segment <= first.base)
                 && !intact_batches(first, true).is_empty()
         };
         // A power cut may tear a write anywhere, and the only voter would refuse its log with that chunk.
         let is_intact = |chunk: &Chunk| {
-            let size: usize = intact_batches(chunk, true).iter().map(|(_, range)| range.len()).sum();
+            let size: usize = intact_batches(chunk, true)
+                .iter()
+                .map(|(_, range)| range.len())
+                .sum();
             size == unsealed(chunk).len()
         };
         log != LogId::SNAPSHOTS
@@ -266,19 +336,38 @@ impl Folder {
         let mut extents: Vec<Extent> = Vec::new();
         for Chunk { base, bytes } in chunks {
             let end = start + HEAD_BYTES + bytes.len() as u32;
-            match extents.last_mut().filter(|open| end - open.start <= EXTENT_BYTES_MAX) {
+            match extents
+                .last_mut()
+                .filter(|open| end - open.start <= EXTENT_BYTES_MAX)
+            {
                 Some(open) => (open.last, open.end) = (*base, end),
-                None => extents.push(Extent { first: *base, last: *base, file, start, end }),
+                None => extents.push(Extent {
+                    first: *base,
+                    last: *base,
+                    file,
+                    start,
+                    end,
+                }),
             }
             start = end;
         }
         self.findings.restored_chunks += chunks.len();
         let chunks = extents.into_iter().map(Extent::to_chunk).collect();
-        let change = Change { chunks, ..Change::deletion(log, NONE, NONE) };
+        let change = Change {
+            chunks,
+            ..Change::deletion(log, NONE, NONE)
+        };
         self.index.contents.apply(change.clone());
         self.findings.restored.push(change);
-        self.data
-            .insert(file, DataFile { log, size: self.size_of(file), is_synced: false, is_closed: false });
+        self.data.insert(
+            file,
+            DataFile {
+                log,
+                size: self.size_of(file),
+                is_synced: false,
+                is_closed: false,
+            },
+        );
     }
 }
 
@@ -288,7 +377,10 @@ fn whole_chunks(mut rest: Bytes) -> (Vec<Chunk>, Bytes) {
     while let Some((base, size)) = extent::head_of(&rest)
         && chunks.last().is_none_or(|last| last.base < base)
     {
-        chunks.push(Chunk { base, bytes: rest.split_to(size).slice(HEAD_BYTES as usize..) });
+        chunks.push(Chunk {
+            base,
+            bytes: rest.split_to(size).slice(HEAD_BYTES as usize..),
+        });
     }
     (chunks, rest)
 }

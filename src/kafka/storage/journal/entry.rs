@@ -33,7 +33,11 @@ const ITEM_BYTES: usize = 12;
 pub fn split(changes: Vec<Change>, bytes_max: usize) -> Vec<Vec<Change>> {
     let (mut entries, mut room) = (Vec::<Vec<Change>>::new(), 0);
     for change in changes {
-        let items = change.chunks.iter().map(|it| &it.bytes).chain(change.rows.iter().map(|it| &it.bytes));
+        let items = change
+            .chunks
+            .iter()
+            .map(|it| &it.bytes)
+            .chain(change.rows.iter().map(|it| &it.bytes));
         let size = CHANGE_BYTES + items.map(|bytes| ITEM_BYTES + bytes.len()).sum::<usize>();
         match entries.last_mut() {
             Some(entry) if size <= room => entry.push(change),
@@ -86,28 +90,38 @@ pub fn encode<'a>(changes: &'a [Change]) -> Bytes {
 
 /// No changes if more than one bit of the list is damaged. Their logs then find a gap, as after the loss of any row.
 pub fn decode(entry: &Bytes) -> Vec<Change> {
-    let changes = |list: Cow<'_, [u8]>| changes_of(&mut &list[..], entry.slice(HEAD_BYTES + list.len()..));
+    let changes =
+        |list: Cow<'_, [u8]>| changes_of(&mut &list[..], entry.slice(HEAD_BYTES + list.len()..));
     list_of(entry).and_then(changes).unwrap_or_default()
 }
 
 /// True if the list needs no correction.
 pub fn is_intact(mut entry: &[u8]) -> bool {
-    let (Ok(size), Ok(sum)) = (entry.try_get_u32(), entry.try_get_u32()) else { return false };
-    entry.get(..size as usize).is_some_and(|list| crc32c(list) == sum)
+    let (Ok(size), Ok(sum)) = (entry.try_get_u32(), entry.try_get_u32()) else {
+        return false;
+    };
+    entry
+        .get(..size as usize)
+        .is_some_and(|list| crc32c(list) == sum)
 }
 
 fn list_of(mut entry: &[u8]) -> Option<Cow<'_, [u8]>> {
     let (size, sum) = (entry.try_get_u32().ok()?, entry.try_get_u32().ok()?);
     let mut lists = with_flips(size).filter_map(|size| entry.get(..size as usize));
     let intact = lists.find(|list| crc32c(list) == sum);
-    intact.map(Cow::Borrowed).or_else(|| corrected(entry.get(..size as usize)?, sum))
+    intact
+        .map(Cow::Borrowed)
+        .or_else(|| corrected(entry.get(..size as usize)?, sum))
 }
 
 fn changes_of(list: &mut &[u8], mut contents: Bytes) -> Option<Vec<Change>> {
     let mut changes = Vec::new();
     while !list.is_empty() {
         let topic_id = TopicId(Uuid::from_bytes(*list.split_off(..16)?.first_chunk()?));
-        let log = LogId { topic_id, partition: PartitionIndex(list.try_get_i32().ok()?) };
+        let log = LogId {
+            topic_id,
+            partition: PartitionIndex(list.try_get_i32().ok()?),
+        };
         let mut change = Change::deletion(log, NONE, NONE);
         if list.try_get_u8().ok()? == 1 {
             for range in [&mut change.chunks_gone, &mut change.rows_gone] {
@@ -116,7 +130,10 @@ fn changes_of(list: &mut &[u8], mut contents: Bytes) -> Option<Vec<Change>> {
         }
         for are_rows in [false, true] {
             for _ in 0..list.try_get_u32().ok()? {
-                let (base, size) = (Offset(list.try_get_i64().ok()?), list.try_get_u32().ok()? as usize);
+                let (base, size) = (
+                    Offset(list.try_get_i64().ok()?),
+                    list.try_get_u32().ok()? as usize,
+                );
                 let bytes = contents.split_to(size.min(contents.len()));
                 if are_rows {
                     change.rows.push(SegmentRow { base, bytes });

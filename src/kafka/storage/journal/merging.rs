@@ -23,7 +23,9 @@ pub(super) struct Closed(VecDeque<(LogId, Range<Offset>)>);
 impl Closed {
     /// An append that closes a segment has its row, and then that of the next one.
     pub fn note(&mut self, op: &IoOp, row_bytes: usize) {
-        if let IoOp::Append { log, chunks, rows, .. } = op
+        if let IoOp::Append {
+            log, chunks, rows, ..
+        } = op
             && let [.., closed, next] = &rows[..]
             && size_of(chunks) * ROWS_MIN <= row_bytes * chunks.len()
             && self.0.len() < WAITING_MAX
@@ -41,18 +43,37 @@ impl Journal {
 
     /// Makes one large row. No other operation may be under way. After an error, the segment stays as it is.
     pub async fn merge(&self, db: &impl Database) -> Result<(), IoError> {
-        let Some((log, segment)) = self.state.borrow_mut().closed.0.pop_front() else { return Ok(()) };
-        let read = Read { log, from: segment.start, bytes_max: self.limits.row_bytes };
+        let Some((log, segment)) = self.state.borrow_mut().closed.0.pop_front() else {
+            return Ok(());
+        };
+        let read = Read {
+            log,
+            from: segment.start,
+            bytes_max: self.limits.row_bytes,
+        };
         let mut rows = db.read(&[read]).await?.pop().unwrap_or_default();
         rows.retain(|row| segment.contains(&row.base));
-        let (Some(first), Some(last)) = (rows.first(), rows.last()) else { return Ok(()) };
+        let (Some(first), Some(last)) = (rows.first(), rows.last()) else {
+            return Ok(());
+        };
         let (from, to) = (first.base, last.base.plus(1));
         if rows.len() >= ROWS_MIN {
             let chunks = vec![bundle(&unbundle(&rows))];
-            let changes = vec![Change { chunks, ..Change::deletion(log, from..to, NONE) }];
-            db.commit(&Commit { changes, ..Commit::default() }).await?;
+            let changes = vec![Change {
+                chunks,
+                ..Change::deletion(log, from..to, NONE)
+            }];
+            db.commit(&Commit {
+                changes,
+                ..Commit::default()
+            })
+            .await?;
         }
-        self.state.borrow_mut().closed.0.push_front((log, to..segment.end));
+        self.state
+            .borrow_mut()
+            .closed
+            .0
+            .push_front((log, to..segment.end));
         Ok(())
     }
 }

@@ -31,7 +31,10 @@ use tabmq_log::io::{Chunk, Claim, IoError, IoOp};
 use tabmq_protocol::checksum::crc32c;
 
 /// Not a partition: the id under which the entries are stored, each as a chunk whose base is its number.
-pub const ENTRIES: LogId = LogId { topic_id: TopicId::METADATA, partition: PartitionIndex(2) };
+pub const ENTRIES: LogId = LogId {
+    topic_id: TopicId::METADATA,
+    partition: PartitionIndex(2),
+};
 
 /// The number of rows that are read at once to find bundles.
 const ENDS_AT_ONCE: usize = 16;
@@ -63,7 +66,15 @@ pub struct Limits {
 impl Default for Limits {
     fn default() -> Self {
         let (small_bytes, bytes_each, bytes, row_bytes) = (8 << 10, 32 << 10, 8 << 20, 1 << 20);
-        Limits { appends: 4, small_bytes, bytes_each, bytes, entries: 1024, step_logs: 128, row_bytes }
+        Limits {
+            appends: 4,
+            small_bytes,
+            bytes_each,
+            bytes,
+            entries: 1024,
+            step_logs: 128,
+            row_bytes,
+        }
     }
 }
 
@@ -95,7 +106,10 @@ pub struct Journal {
 
 /// A journal that splits the changes of a commit into entries of at most this size, unless a single one is larger.
 pub fn with_entries_of(bytes_max: usize) -> Journal {
-    Journal { entry_bytes_max: Some(bytes_max), ..Journal::default() }
+    Journal {
+        entry_bytes_max: Some(bytes_max),
+        ..Journal::default()
+    }
 }
 
 #[derive(Debug, Clone, Default)]
@@ -134,16 +148,28 @@ struct Round {
 impl Journal {
     /// A journal with other limits than the default.
     pub fn new(limits: Limits) -> Journal {
-        Journal { limits, ..Journal::default() }
+        Journal {
+            limits,
+            ..Journal::default()
+        }
     }
 
     /// Executes writes in one transaction.
     pub async fn write(&self, db: &impl Database, ops: &[&IoOp]) -> Result<(), IoError> {
         self.replay(db).await?;
         // A write to a log's rows would wait for the reads, also for those of other logs. An entry does not.
-        let appends =
-            if self.continues_series(ops) || self.reads.get() > 0 { 0 } else { self.limits.appends };
-        let (commit, entry) = self.state.borrow().plan(&Limits { appends, ..self.limits }, ops);
+        let appends = if self.continues_series(ops) || self.reads.get() > 0 {
+            0
+        } else {
+            self.limits.appends
+        };
+        let (commit, entry) = self.state.borrow().plan(
+            &Limits {
+                appends,
+                ..self.limits
+            },
+            ops,
+        );
         self.commit(db, commit, entry).await?;
         let state = &mut *self.state.borrow_mut();
         for op in ops {
@@ -161,12 +187,21 @@ impl Journal {
         for op in ops {
             match op {
                 // A damaged entry would cut this log unnoticed, and a single voter would forget topics.
-                IoOp::Append { log: LogId::METADATA, .. } => return false,
+                IoOp::Append {
+                    log: LogId::METADATA,
+                    ..
+                } => return false,
                 IoOp::Append { chunks, .. } => bytes += size_of(chunks),
                 _ => {}
             }
         }
-        self.series.update(|series| if bytes < SERIES_BYTES { SERIES.min(series) + 1 } else { 0 });
+        self.series.update(|series| {
+            if bytes < SERIES_BYTES {
+                SERIES.min(series) + 1
+            } else {
+                0
+            }
+        });
         self.series.get() > SERIES
     }
 
@@ -178,14 +213,26 @@ impl Journal {
     /// As `due`, for a storage that can hold only about so many bytes twice, as a round does.
     pub fn due_within(&self, bytes: usize) -> Due {
         let state = self.state.borrow();
-        let limits = Limits { bytes: self.limits.bytes.min(bytes), ..self.limits };
+        let limits = Limits {
+            bytes: self.limits.bytes.min(bytes),
+            ..self.limits
+        };
         let entries = state.sizes.len() as i64;
-        let bytes_max = limits.bytes.min(limits.bytes_each * state.unmoved.log_count().max(32));
+        let bytes_max = limits
+            .bytes
+            .min(limits.bytes_each * state.unmoved.log_count().max(32));
         match () {
             () if state.has_damaged => Due::Now,
             () if state.bytes >= 2 * limits.bytes || entries >= 2 * limits.entries => Due::Now,
-            () if state.round.is_some() || state.bytes >= bytes_max || entries >= limits.entries => Due::Soon,
-            () if state.stale_until > state.next.plus(-entries) || state.bytes >= limits.row_bytes => {
+            () if state.round.is_some()
+                || state.bytes >= bytes_max
+                || entries >= limits.entries =>
+            {
+                Due::Soon
+            }
+            () if state.stale_until > state.next.plus(-entries)
+                || state.bytes >= limits.row_bytes =>
+            {
                 Due::WhenIdle
             }
             () => Due::Never,
@@ -218,7 +265,8 @@ impl Journal {
         let mut carries = false;
         for (moved, noted) in commit.changes.iter_mut().zip(&mut entry) {
             // Not the first row of a segment: a damaged entry must not take that from chunks that were moved.
-            if matches!((&moved.rows[..], &moved.chunks[..]), ([row], [first, ..]) if row.base < first.base) {
+            if matches!((&moved.rows[..], &moved.chunks[..]), ([row], [first, ..]) if row.base < first.base)
+            {
                 std::mem::swap(&mut moved.rows, &mut noted.rows);
                 carries = true;
             }
@@ -229,17 +277,28 @@ impl Journal {
         if is_last {
             let until = if empties { ALL.end } else { round.until };
             // Not from the start: LevelDB would walk over all the entries that it has deleted.
-            commit.changes.push(Change::deletion(ENTRIES, self.state.borrow().first..until, NONE));
+            commit.changes.push(Change::deletion(
+                ENTRIES,
+                self.state.borrow().first..until,
+                NONE,
+            ));
             for bytes in &self.state.borrow().unreadable {
-                commit.meta.push((format!("set-aside/{:08x}", crc32c(bytes)), bytes.clone()));
+                commit
+                    .meta
+                    .push((format!("set-aside/{:08x}", crc32c(bytes)), bytes.clone()));
             }
         }
-        let committed = self.commit(db, commit, if empties { Vec::new() } else { entry }).await;
+        let committed = self
+            .commit(db, commit, if empties { Vec::new() } else { entry })
+            .await;
         let state = &mut *self.state.borrow_mut();
         if empties {
             // Also after a failure: a replay finds the entries if they are still there.
-            *state =
-                State { is_replayed: committed.is_ok(), closed: state.closed.clone(), ..State::default() };
+            *state = State {
+                is_replayed: committed.is_ok(),
+                closed: state.closed.clone(),
+                ..State::default()
+            };
         }
         committed?;
         if carries {
@@ -264,14 +323,21 @@ impl Journal {
         let mut ends = Vec::new();
         for change in commit.changes.iter().filter(|change| change.log != ENTRIES) {
             for end in ends_of(change) {
-                ends.push(Read { log: change.log, from: end.plus(-1), bytes_max: 0 });
+                ends.push(Read {
+                    log: change.log,
+                    from: end.plus(-1),
+                    bytes_max: 0,
+                });
             }
         }
         let mut rows = MemoryStorage::default();
         for reads in ends.chunks(ENDS_AT_ONCE) {
             for (read, mut chunks) in reads.iter().zip(db.read(reads).await?) {
                 chunks.truncate(1);
-                rows.apply(Change { chunks, ..Change::deletion(read.log, NONE, NONE) });
+                rows.apply(Change {
+                    chunks,
+                    ..Change::deletion(read.log, NONE, NONE)
+                });
             }
         }
         for change in &mut commit.changes {
@@ -283,16 +349,25 @@ impl Journal {
         let entries = entry::split(entry, self.entry_bytes_max.unwrap_or(usize::MAX));
         let numbered = entries.iter().zip(self.state.borrow().next.0..);
         let stored: Vec<Chunk> = numbered
-            .map(|(entry, number)| Chunk { base: Offset(number), bytes: entry::encode(entry) })
+            .map(|(entry, number)| Chunk {
+                base: Offset(number),
+                bytes: entry::encode(entry),
+            })
             .collect();
         if !stored.is_empty() {
-            commit.changes.push(Change { chunks: stored.clone(), ..Change::deletion(ENTRIES, NONE, NONE) });
+            commit.changes.push(Change {
+                chunks: stored.clone(),
+                ..Change::deletion(ENTRIES, NONE, NONE)
+            });
         }
         let committed = db.commit(&commit).await;
         let state = &mut *self.state.borrow_mut();
         state.is_replayed &= committed.is_ok();
         if committed.is_ok() {
-            stored.iter().zip(entries).for_each(|(stored, entry)| state.take_in(stored, entry));
+            stored
+                .iter()
+                .zip(entries)
+                .for_each(|(stored, entry)| state.take_in(stored, entry));
         }
         committed
     }
@@ -307,7 +382,8 @@ impl State {
             if changes.is_empty() {
                 self.has_damaged = true;
                 self.damaged.push((stored.base, stored.bytes.len()));
-                self.unreadable.extend(Some(stored.bytes.clone()).filter(|bytes| !bytes.is_empty()));
+                self.unreadable
+                    .extend(Some(stored.bytes.clone()).filter(|bytes| !bytes.is_empty()));
             }
             for change in changes {
                 self.unmoved.apply(change);
@@ -323,8 +399,12 @@ impl State {
         for op in ops {
             commit.flush |= op.flushes();
             match (op, op.log()) {
-                (IoOp::WriteMeta { key, value, .. }, _) => commit.meta.push((key.clone(), value.clone())),
-                (IoOp::Append { chunks, .. }, _) if size_of(chunks) < limits.small_bytes => small += 1,
+                (IoOp::WriteMeta { key, value, .. }, _) => {
+                    commit.meta.push((key.clone(), value.clone()))
+                }
+                (IoOp::Append { chunks, .. }, _) if size_of(chunks) < limits.small_bytes => {
+                    small += 1
+                }
                 (_, Some(log)) => {
                     bulky.insert(log);
                     // A move needs space, so it is not for an operation that a full storage takes.
@@ -345,8 +425,11 @@ impl State {
                     return commit.changes.push(change);
                 }
                 if change.deletes() {
-                    let (chunks_gone, rows_gone) = (change.chunks_gone.clone(), change.rows_gone.clone());
-                    commit.changes.push(Change::deletion(log, chunks_gone, rows_gone));
+                    let (chunks_gone, rows_gone) =
+                        (change.chunks_gone.clone(), change.rows_gone.clone());
+                    commit
+                        .changes
+                        .push(Change::deletion(log, chunks_gone, rows_gone));
                 }
                 entry.push(change);
             });
@@ -368,6 +451,10 @@ impl State {
     /// The current round, or else a new one. After a step that fails, the next one begins anew.
     fn round(&mut self) -> Round {
         let (entries, until) = (self.sizes.len(), self.next);
-        self.round.take().unwrap_or_else(|| Round { logs: self.unmoved.log_ids(), entries, until })
+        self.round.take().unwrap_or_else(|| Round {
+            logs: self.unmoved.log_ids(),
+            entries,
+            until,
+        })
     }
 }

@@ -17,13 +17,30 @@ struct Reading {
 
 impl Journal {
     /// The chunks of each read, as `IoOp::Read` describes them.
-    pub async fn read(&self, db: &impl Database, reads: &[Read]) -> Result<Vec<Vec<Chunk>>, IoError> {
+    pub async fn read(
+        &self,
+        db: &impl Database,
+        reads: &[Read],
+    ) -> Result<Vec<Vec<Chunk>>, IoError> {
         self.replay(db).await?;
         let mut readings = Vec::new();
         for asked in reads {
-            let unmoved = self.state.borrow().unmoved.read(asked.log, asked.from, asked.bytes_max);
-            let mut reading = Reading { asked: *asked, found: Vec::new(), unmoved, next: Some(*asked) };
-            if reading.unmoved.first().is_some_and(|first| first.base <= asked.from) {
+            let unmoved = self
+                .state
+                .borrow()
+                .unmoved
+                .read(asked.log, asked.from, asked.bytes_max);
+            let mut reading = Reading {
+                asked: *asked,
+                found: Vec::new(),
+                unmoved,
+                next: Some(*asked),
+            };
+            if reading
+                .unmoved
+                .first()
+                .is_some_and(|first| first.base <= asked.from)
+            {
                 (reading.found, reading.next) = (std::mem::take(&mut reading.unmoved), None);
             }
             readings.push(reading);
@@ -54,10 +71,20 @@ impl Reading {
         if above.is_empty() || size_of(above) < read.bytes_max {
             let unmoved = std::mem::take(&mut self.unmoved);
             self.add(unmoved);
-        } else if let Some(last) = self.found.last().filter(|_| missing > 0 || self.found.len() < 2) {
+        } else if let Some(last) = self
+            .found
+            .last()
+            .filter(|_| missing > 0 || self.found.len() < 2)
+        {
             // Damage may have left rows whose chunks do not ascend.
-            let last = above.last().map_or(last.base, |row| row.base.max(last.base));
-            self.next = Some(Read { from: last.plus(1), bytes_max: missing, ..read });
+            let last = above
+                .last()
+                .map_or(last.base, |row| row.base.max(last.base));
+            self.next = Some(Read {
+                from: last.plus(1),
+                bytes_max: missing,
+                ..read
+            });
         }
     }
 

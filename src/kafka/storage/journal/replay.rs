@@ -20,7 +20,11 @@ const GAP_MAX: i64 = 500;
 
 impl Journal {
     /// Adds the unmoved segment rows to those of the database.
-    pub async fn complete(&self, db: &impl Database, inventory: &mut Inventory) -> Result<(), IoError> {
+    pub async fn complete(
+        &self,
+        db: &impl Database,
+        inventory: &mut Inventory,
+    ) -> Result<(), IoError> {
         self.replay(db).await?;
         let state = self.state.borrow();
         for log in state.unmoved.log_ids() {
@@ -43,7 +47,11 @@ impl Journal {
     /// Takes in the stored entries that are not known yet.
     pub(super) async fn replay(&self, db: &impl Database) -> Result<(), IoError> {
         while !self.state.borrow().is_replayed {
-            let read = Read { log: ENTRIES, from: self.state.borrow().next, bytes_max: self.limits.bytes };
+            let read = Read {
+                log: ENTRIES,
+                from: self.state.borrow().next,
+                bytes_max: self.limits.bytes,
+            };
             let found = db.read(&[read]).await?.pop().unwrap_or_default();
             for stored in entries_in(&found) {
                 // Another call may have been faster.
@@ -55,7 +63,10 @@ impl Journal {
                     self.drop_moved(db, stored.base).await?;
                 }
                 let state = &mut *self.state.borrow_mut();
-                if stored.base >= state.next && !changes.is_empty() && !entry::is_intact(&stored.bytes) {
+                if stored.base >= state.next
+                    && !changes.is_empty()
+                    && !entry::is_intact(&stored.bytes)
+                {
                     state.has_damaged = true;
                     state.damaged.push((stored.base, 0));
                 }
@@ -72,7 +83,11 @@ impl Journal {
         let mut firsts = Vec::new();
         for log in self.state.borrow().unmoved.log_ids() {
             if let Some(first) = self.state.borrow().unmoved.within(log, &ALL).first() {
-                firsts.push(Read { log, from: first.base, bytes_max: 0 });
+                firsts.push(Read {
+                    log,
+                    from: first.base,
+                    bytes_max: 0,
+                });
             }
         }
         for reads in firsts.chunks(ENDS_AT_ONCE) {
@@ -91,14 +106,22 @@ impl Journal {
 fn entries_in(rows: &[Chunk]) -> Vec<Chunk> {
     let mut entries: Vec<Chunk> = Vec::new();
     for row in rows {
-        if let Some(last) = entries.last().filter(|last| (2..GAP_MAX).contains(&(row.base.0 - last.base.0)))
+        if let Some(last) = entries
+            .last()
+            .filter(|last| (2..GAP_MAX).contains(&(row.base.0 - last.base.0)))
             && entry::is_intact(&last.bytes)
         {
-            entries.push(Chunk { base: last.base.plus(1), bytes: Bytes::new() });
+            entries.push(Chunk {
+                base: last.base.plus(1),
+                bytes: Bytes::new(),
+            });
         }
         let mut found = unbundle(slice::from_ref(row));
         if found.len() < count_of(row) {
-            found.push(Chunk { base: row.base.plus(found.len() as i64), bytes: Bytes::new() });
+            found.push(Chunk {
+                base: row.base.plus(found.len() as i64),
+                bytes: Bytes::new(),
+            });
         }
         entries.append(&mut found);
     }

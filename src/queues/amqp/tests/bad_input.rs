@@ -8,8 +8,10 @@ use crate::method::Method;
 
 /// Tables within each other, as bytes, since so deep a `Table` would overflow the stack when it is dropped.
 fn nested(depth: usize) -> Vec<u8> {
-    let mut bytes: Vec<u8> =
-        (1..depth).rev().flat_map(|left| [&(left as u32 * 6).to_be_bytes()[..], b"\0F"].concat()).collect();
+    let mut bytes: Vec<u8> = (1..depth)
+        .rev()
+        .flat_map(|left| [&(left as u32 * 6).to_be_bytes()[..], b"\0F"].concat())
+        .collect();
     bytes.extend([0; 4]);
     bytes
 }
@@ -80,7 +82,9 @@ fn each_wrong_frame_gets_its_reply_and_other_connections_go_on() {
             let mut rig = Rig::with_queue();
             let other = rig.open(8192, 0);
             rig.talk(other, &publish("q", "kept"));
-            bytes.chunks(chunk_bytes).for_each(|chunk| rig.send(0, chunk));
+            bytes
+                .chunks(chunk_bytes)
+                .for_each(|chunk| rig.send(0, chunk));
             assert_eq!(rig.read(0).last().map(String::as_str), Some(last));
             assert!(rig.call(other, get("q"))[0].ends_with(" kept"), "{last}");
         }
@@ -90,15 +94,23 @@ fn each_wrong_frame_gets_its_reply_and_other_connections_go_on() {
 #[test]
 fn a_long_reply_text_is_cut_between_characters() {
     let close = Rig::with_queue().call(0, get(&"큐".repeat(85))).remove(0);
-    assert!(close.starts_with("1 channel.close 404") && close.ends_with("큐..."), "{close}");
+    assert!(
+        close.starts_with("1 channel.close 404") && close.ends_with("큐..."),
+        "{close}"
+    );
 }
 
 fn conversation() -> Vec<u8> {
-    let mut bytes =
-        [opening(8192, 0), on(1, declare("q", Table::from_iter([("n", Value::I32(1))])))].concat();
+    let mut bytes = [
+        opening(8192, 0),
+        on(1, declare("q", Table::from_iter([("n", Value::I32(1))]))),
+    ]
+    .concat();
     bytes.extend(on(1, publish_method("q")));
-    let properties =
-        Properties { headers: Some(Table::from_iter([("h", Value::text("v"))])), ..Properties::default() };
+    let properties = Properties {
+        headers: Some(Table::from_iter([("h", Value::text("v"))])),
+        ..Properties::default()
+    };
     frame::write_content(&mut bytes, 1, &properties, b"two frames", 14);
     [bytes, on(1, get("")), close_connection()].concat()
 }
@@ -113,9 +125,16 @@ fn a_conversation_may_be_split_at_any_byte() {
         let replies = rig.talk(client, &bytes[at..]);
         assert_eq!(
             replies[4..],
-            ["1 queue.declare_ok q 0", "1 basic.get_ok 1 two frames", "0 connection.close_ok"]
+            [
+                "1 queue.declare_ok q 0",
+                "1 basic.get_ok 1 two frames",
+                "0 connection.close_ok"
+            ]
         );
-        assert_eq!((rig.connections[client].take_read(), rig.counts()), (bytes.len(), (1, 0)));
+        assert_eq!(
+            (rig.connections[client].take_read(), rig.counts()),
+            (bytes.len(), (1, 0))
+        );
     }
 }
 
@@ -131,18 +150,29 @@ fn any_changed_byte_ends_in_replies_or_a_close() {
         rig.pass(60_000);
         let connection = &mut rig.connections[client];
         assert!(
-            connection.is_closed() || connection.take_read() < changed.len() || rig.read(client).len() > 2
+            connection.is_closed()
+                || connection.take_read() < changed.len()
+                || rig.read(client).len() > 2
         );
     }
 }
 
 #[test]
 fn a_frame_that_is_cut_at_any_byte_closes_the_connection() {
-    let whole = on(1, declare("q", Table::from_iter([("list", Value::Array(vec![Value::text("v")]))])));
+    let whole = on(
+        1,
+        declare(
+            "q",
+            Table::from_iter([("list", Value::Array(vec![Value::text("v")]))]),
+        ),
+    );
     let payload = Bytes::copy_from_slice(&whole[7..whole.len() - 1]);
     for length in 0..payload.len() {
         let replies = Rig::with_queue().talk(0, &raw(1, 1, &payload[..length]));
-        assert!(replies[0].starts_with("0 connection.close 501"), "{replies:?}");
+        assert!(
+            replies[0].starts_with("0 connection.close 501"),
+            "{replies:?}"
+        );
     }
 }
 

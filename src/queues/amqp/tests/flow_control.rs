@@ -12,10 +12,19 @@ fn a_blocked_connection_stops_at_its_next_publish_and_is_not_timed_out() {
     assert_eq!(rig.block(client, Some("low on disk"), true), NOTHING);
     assert_eq!(rig.call(client, get("q")), ["1 basic.get_ok 1 a"]);
     let rest = [on(1, ack(1, false)), publish("q", "b"), on(1, get("q"))].concat();
-    assert_eq!(rig.talk(client, &rest), ["0 connection.blocked low on disk"]);
+    assert_eq!(
+        rig.talk(client, &rest),
+        ["0 connection.blocked low on disk"]
+    );
     rig.pass(60_000);
-    assert_eq!((rig.read(client), rig.counts()), (vec!["heartbeat".into()], (0, 0)));
-    assert_eq!(rig.block(client, None, false), ["0 connection.unblocked", "1 basic.get_ok 2 b"]);
+    assert_eq!(
+        (rig.read(client), rig.counts()),
+        (vec!["heartbeat".into()], (0, 0))
+    );
+    assert_eq!(
+        rig.block(client, None, false),
+        ["0 connection.unblocked", "1 basic.get_ok 2 b"]
+    );
     rig.pass(3000);
     assert!(rig.connections[client].is_closed());
 }
@@ -26,8 +35,14 @@ fn a_short_wait_is_announced_only_when_it_becomes_an_alarm() {
     rig.talk(0, &[on(1, Method::TxSelect), publish("q", "a")].concat());
     rig.block(0, Some("low on memory"), false);
     assert_eq!(rig.call(0, Method::TxCommit), NOTHING);
-    assert_eq!(rig.block(0, Some("low on disk"), true), ["0 connection.blocked low on disk"]);
-    assert_eq!(rig.block(0, Some("low on memory"), false), ["0 connection.unblocked"]);
+    assert_eq!(
+        rig.block(0, Some("low on disk"), true),
+        ["0 connection.blocked low on disk"]
+    );
+    assert_eq!(
+        rig.block(0, Some("low on memory"), false),
+        ["0 connection.unblocked"]
+    );
     assert_eq!(rig.block(0, None, false), ["1 tx.commit_ok"]);
 }
 
@@ -59,7 +74,10 @@ fn replies_that_wait_for_the_journal_are_bounded() {
     rig.connections[0].take_read();
     let request = on(1, declare("r", Table::default()));
     rig.send(0, &request.repeat(3 * PENDING_REPLIES_MAX));
-    assert_eq!(rig.connections[0].take_read(), (PENDING_REPLIES_MAX + 1) * request.len());
+    assert_eq!(
+        rig.connections[0].take_read(),
+        (PENDING_REPLIES_MAX + 1) * request.len()
+    );
     rig.commit();
     assert_eq!(rig.read(0).len(), 3 * PENDING_REPLIES_MAX);
 }

@@ -13,9 +13,17 @@ fn the_server_names_itself_as_clients_expect() {
     let mut splitter = Splitter::default();
     splitter.push(rig.connections[client].take_bytes().into());
     let start = Method::decode(splitter.next_frame(8192).unwrap().unwrap().payload);
-    let Ok(Method::ConnectionStart { server_properties, .. }) = start else { panic!("{start:?}") };
+    let Ok(Method::ConnectionStart {
+        server_properties, ..
+    }) = start
+    else {
+        panic!("{start:?}")
+    };
     let property = |name| server_properties.get(name).and_then(Value::as_str).unwrap();
-    assert_eq!((property("product"), property("version")), ("RabbitMQ", "4.2.5"));
+    assert_eq!(
+        (property("product"), property("version")),
+        ("RabbitMQ", "4.2.5")
+    );
     assert!(property("information").starts_with("tabmq "));
 }
 
@@ -38,7 +46,11 @@ fn another_protocol_gets_our_header() {
 #[test]
 fn each_handshake_ends_as_with_rabbitmq() {
     let amqplain = |password: &str| {
-        [&b"\x05LOGINS\0\0\0\x05guest\x08PASSWORDS\0\0\0\x05"[..], password.as_bytes()].concat()
+        [
+            &b"\x05LOGINS\0\0\0\x05guest\x08PASSWORDS\0\0\0\x05"[..],
+            password.as_bytes(),
+        ]
+        .concat()
     };
     let told = ["authentication_failure_close"];
     let refused = |mechanism| {
@@ -105,7 +117,11 @@ fn heartbeats_keep_a_connection_and_silence_ends_it() {
     assert!(!rig.connections[client].is_closed());
     rig.pass(2000);
     assert!(rig.connections[client].is_closed());
-    assert_eq!(rig.read(client), ["heartbeat"], "no method, and heartbeats don't pile up");
+    assert_eq!(
+        rig.read(client),
+        ["heartbeat"],
+        "no method, and heartbeats don't pile up"
+    );
     assert_eq!(rig.connections[without].deadline(), None);
 }
 
@@ -122,6 +138,12 @@ fn a_client_in_the_process_gets_the_heartbeats_that_it_insists_on_and_may_be_sil
 
 #[test]
 fn a_secret_can_be_updated() {
-    let method = Method::ConnectionUpdateSecret { new_secret: text("new"), reason: text("why") };
-    assert_eq!(Rig::with_queue().talk(0, &on(0, method)), ["0 connection.update_secret_ok"]);
+    let method = Method::ConnectionUpdateSecret {
+        new_secret: text("new"),
+        reason: text("why"),
+    };
+    assert_eq!(
+        Rig::with_queue().talk(0, &on(0, method)),
+        ["0 connection.update_secret_ok"]
+    );
 }

@@ -18,7 +18,10 @@ fn publish_all(bodies: &[&str]) -> Vec<u8> {
 fn refusing_queue() -> Method {
     declare(
         "full",
-        Table::from_iter([("x-max-length", Value::I32(0)), ("x-overflow", Value::text("reject-publish"))]),
+        Table::from_iter([
+            ("x-max-length", Value::I32(0)),
+            ("x-overflow", Value::text("reject-publish")),
+        ]),
     )
 }
 
@@ -28,13 +31,25 @@ fn replies_keep_their_order_behind_a_commit() {
     rig.is_committing = false;
     let methods = [declare("r", Table::default()), get(""), confirm_select()];
     assert_eq!(
-        rig.talk(0, &[methods.map(|method| on(1, method)).concat(), publish_with("q", "", 1, 0)].concat()),
+        rig.talk(
+            0,
+            &[
+                methods.map(|method| on(1, method)).concat(),
+                publish_with("q", "", 1, 0)
+            ]
+            .concat()
+        ),
         NOTHING
     );
     rig.commit();
     assert_eq!(
         rig.read(0),
-        ["1 queue.declare_ok r 0", "1 basic.get_empty", "1 confirm.select_ok", "1 basic.ack 1"]
+        [
+            "1 queue.declare_ok r 0",
+            "1 basic.get_empty",
+            "1 confirm.select_ok",
+            "1 basic.ack 1"
+        ]
     );
 }
 
@@ -42,11 +57,19 @@ fn replies_keep_their_order_behind_a_commit() {
 fn nowait_has_no_reply_and_the_empty_name_is_the_last_declared_queue() {
     let mut rig = Rig::with_queue();
     let (exchange, arguments) = (text("amq.direct"), Table::default());
-    let bind =
-        Method::QueueBind { queue: text(""), exchange, routing_key: text(""), nowait: true, arguments };
+    let bind = Method::QueueBind {
+        queue: text(""),
+        exchange,
+        routing_key: text(""),
+        nowait: true,
+        arguments,
+    };
     assert_eq!(rig.call(0, bind), NOTHING);
     assert_eq!(
-        rig.queues.bindings_from("/", "amq.direct").map(|binding| &binding.key).collect::<Vec<_>>(),
+        rig.queues
+            .bindings_from("/", "amq.direct")
+            .map(|binding| &binding.key)
+            .collect::<Vec<_>>(),
         ["q"]
     );
     assert!(rig.call(0, consume("", "", false))[0].starts_with("1 basic.consume_ok amq.ctag-"));
@@ -55,13 +78,24 @@ fn nowait_has_no_reply_and_the_empty_name_is_the_last_declared_queue() {
 #[test]
 fn confirms_follow_the_commit_and_returns_and_are_merged() {
     let mut rig = Rig::with_queue();
-    rig.talk(0, &[on(1, refusing_queue()), on(1, confirm_select())].concat());
+    rig.talk(
+        0,
+        &[on(1, refusing_queue()), on(1, confirm_select())].concat(),
+    );
     rig.is_committing = false;
     assert_eq!(rig.talk(0, &publish_all(&["a", "b", "c"])), NOTHING);
-    assert_eq!(rig.talk(0, &publish("nowhere", "d")), ["1 basic.return 312 NO_ROUTE d", "1 basic.ack 4"]);
+    assert_eq!(
+        rig.talk(0, &publish("nowhere", "d")),
+        ["1 basic.return 312 NO_ROUTE d", "1 basic.ack 4"]
+    );
     rig.commit();
     rig.send(0, &publish("nowhere", "e"));
-    let last = ["1 basic.ack 3 multiple", "1 basic.return 312 NO_ROUTE e", "1 basic.ack 5", "1 basic.nack 6"];
+    let last = [
+        "1 basic.ack 3 multiple",
+        "1 basic.return 312 NO_ROUTE e",
+        "1 basic.ack 5",
+        "1 basic.nack 6",
+    ];
     assert_eq!(rig.talk(0, &publish("full", "f")), last);
 }
 
@@ -70,8 +104,16 @@ fn the_confirm_of_an_unroutable_message_precedes_the_next_return() {
     let mut rig = Rig::with_queue();
     rig.talk(0, &on(1, confirm_select()));
     assert_eq!(
-        rig.talk(0, &[publish("nowhere", "a"), publish("nowhere", "b")].concat()),
-        ["1 basic.return 312 NO_ROUTE a", "1 basic.ack 1", "1 basic.return 312 NO_ROUTE b", "1 basic.ack 2"]
+        rig.talk(
+            0,
+            &[publish("nowhere", "a"), publish("nowhere", "b")].concat()
+        ),
+        [
+            "1 basic.return 312 NO_ROUTE a",
+            "1 basic.ack 1",
+            "1 basic.return 312 NO_ROUTE b",
+            "1 basic.ack 2"
+        ]
     );
 }
 
@@ -106,19 +148,50 @@ fn delivery_tags_count_over_get_and_consume() {
     let mut rig = Rig::with_queue();
     rig.send(0, &publish_all(&["a", "b", "c", "d"]));
     assert_eq!(rig.call(0, get("q")), ["1 basic.get_ok 1 a"]);
-    rig.call(0, Method::BasicQos { prefetch_size: 0, prefetch_count: 2, global: false });
-    assert_eq!(
-        rig.call(0, consume("q", "c", false)),
-        ["1 basic.consume_ok c", "1 basic.deliver 2 b", "1 basic.deliver 3 c"]
+    rig.call(
+        0,
+        Method::BasicQos {
+            prefetch_size: 0,
+            prefetch_count: 2,
+            global: false,
+        },
     );
     assert_eq!(
-        rig.call(0, Method::BasicReject { delivery_tag: 3, requeue: true }),
+        rig.call(0, consume("q", "c", false)),
+        [
+            "1 basic.consume_ok c",
+            "1 basic.deliver 2 b",
+            "1 basic.deliver 3 c"
+        ]
+    );
+    assert_eq!(
+        rig.call(
+            0,
+            Method::BasicReject {
+                delivery_tag: 3,
+                requeue: true
+            }
+        ),
         ["1 basic.deliver 4 again c"]
     );
     assert_eq!(rig.call(0, ack(2, true)), ["1 basic.deliver 5 d"]);
-    let again = ["1 basic.recover_ok", "1 basic.deliver 6 again c", "1 basic.deliver 7 again d"];
+    let again = [
+        "1 basic.recover_ok",
+        "1 basic.deliver 6 again c",
+        "1 basic.deliver 7 again d",
+    ];
     assert_eq!(rig.call(0, Method::BasicRecover { requeue: true }), again);
-    assert_eq!(rig.call(0, Method::BasicNack { delivery_tag: 0, multiple: true, requeue: false }), NOTHING);
+    assert_eq!(
+        rig.call(
+            0,
+            Method::BasicNack {
+                delivery_tag: 0,
+                multiple: true,
+                requeue: false
+            }
+        ),
+        NOTHING
+    );
     assert_eq!(rig.counts(), (0, 0));
     assert!(rig.call(0, ack(7, false))[0].ends_with("unknown delivery tag 7"));
 }
@@ -126,10 +199,26 @@ fn delivery_tags_count_over_get_and_consume() {
 #[test]
 fn a_cancelled_tag_is_free_at_once_and_a_deleted_queue_cancels() {
     let mut rig = Rig::with_queue();
-    let cancel = || on(1, Method::BasicCancel { consumer_tag: text("c"), nowait: false });
+    let cancel = || {
+        on(
+            1,
+            Method::BasicCancel {
+                consumer_tag: text("c"),
+                nowait: false,
+            },
+        )
+    };
     let start = || on(1, consume("q", "c", true));
-    let replies = ["1 basic.consume_ok c", "1 basic.cancel_ok", "1 basic.cancel_ok", "1 basic.consume_ok c"];
-    assert_eq!(rig.talk(0, &[start(), cancel(), cancel(), start()].concat()), replies);
+    let replies = [
+        "1 basic.consume_ok c",
+        "1 basic.cancel_ok",
+        "1 basic.cancel_ok",
+        "1 basic.consume_ok c",
+    ];
+    assert_eq!(
+        rig.talk(0, &[start(), cancel(), cancel(), start()].concat()),
+        replies
+    );
     assert_eq!(rig.talk(0, &publish("q", "a")), ["1 basic.deliver 1 a"]);
     let plain = rig.accept();
     let opening = [
@@ -139,8 +228,17 @@ fn a_cancelled_tag_is_free_at_once_and_a_deleted_queue_cancels() {
         on(1, Method::ChannelOpen),
     ];
     rig.talk(plain, &[opening.concat(), start()].concat());
-    let delete = Method::QueueDelete { queue: text("q"), if_unused: false, if_empty: false, nowait: false };
-    assert_eq!(rig.call(plain, delete), ["1 queue.delete_ok"], "this client knows no basic.cancel");
+    let delete = Method::QueueDelete {
+        queue: text("q"),
+        if_unused: false,
+        if_empty: false,
+        nowait: false,
+    };
+    assert_eq!(
+        rig.call(plain, delete),
+        ["1 queue.delete_ok"],
+        "this client knows no basic.cancel"
+    );
     assert_eq!(rig.read(0), ["1 basic.cancel c"]);
 }
 
@@ -148,46 +246,92 @@ fn a_cancelled_tag_is_free_at_once_and_a_deleted_queue_cancels() {
 fn a_channel_that_deletes_its_own_queue_gets_delete_ok_before_the_cancel() {
     let mut rig = Rig::with_queue();
     rig.call(0, consume("q", "c", false));
-    let delete = Method::QueueDelete { queue: text("q"), if_unused: false, if_empty: false, nowait: false };
-    assert_eq!(rig.call(0, delete), ["1 queue.delete_ok", "1 basic.cancel c"]);
+    let delete = Method::QueueDelete {
+        queue: text("q"),
+        if_unused: false,
+        if_empty: false,
+        nowait: false,
+    };
+    assert_eq!(
+        rig.call(0, delete),
+        ["1 queue.delete_ok", "1 basic.cancel c"]
+    );
 }
 
 #[test]
 fn a_transaction_holds_publishes_and_acks_until_its_commit() {
     let mut rig = Rig::with_queue();
-    rig.talk(0, &[publish("q", "a"), on(1, get("q")), on(1, Method::TxSelect)].concat());
+    rig.talk(
+        0,
+        &[publish("q", "a"), on(1, get("q")), on(1, Method::TxSelect)].concat(),
+    );
     let work = [publish_all(&["b", "c"]), on(1, ack(1, false))].concat();
     rig.send(0, &work);
-    assert_eq!((rig.call(0, Method::TxRollback), rig.counts()), (vec!["1 tx.rollback_ok".into()], (0, 1)));
+    assert_eq!(
+        (rig.call(0, Method::TxRollback), rig.counts()),
+        (vec!["1 tx.rollback_ok".into()], (0, 1))
+    );
     rig.is_committing = false;
-    assert_eq!(rig.talk(0, &[work, on(1, Method::TxCommit), on(1, get("q"))].concat()), NOTHING);
+    assert_eq!(
+        rig.talk(
+            0,
+            &[work, on(1, Method::TxCommit), on(1, get("q"))].concat()
+        ),
+        NOTHING
+    );
     rig.commit();
     assert_eq!(rig.read(0), ["1 tx.commit_ok", "1 basic.get_ok 2 b"]);
     assert_eq!(rig.counts(), (1, 1));
     rig.call(0, refusing_queue());
     let replies = rig.talk(0, &[publish("full", "d"), on(1, Method::TxCommit)].concat());
-    assert_eq!(replies, ["1 channel.close 406 90.20 PRECONDITION_FAILED - partial tx completion"]);
+    assert_eq!(
+        replies,
+        ["1 channel.close 406 90.20 PRECONDITION_FAILED - partial tx completion"]
+    );
 }
 
 #[test]
 fn channels_interleave_their_content() {
     let mut rig = Rig::with_queue();
-    let begin =
-        |channel| [on(channel, publish_method("q")), header(channel, 2), raw(3, channel, b"-")].concat();
+    let begin = |channel| {
+        [
+            on(channel, publish_method("q")),
+            header(channel, 2),
+            raw(3, channel, b"-"),
+        ]
+        .concat()
+    };
     rig.talk(
         0,
-        &[on(2, Method::ChannelOpen), begin(1), begin(2), raw(3, 2, b"2"), raw(8, 0, b""), raw(3, 1, b"1")]
-            .concat(),
+        &[
+            on(2, Method::ChannelOpen),
+            begin(1),
+            begin(2),
+            raw(3, 2, b"2"),
+            raw(8, 0, b""),
+            raw(3, 1, b"1"),
+        ]
+        .concat(),
     );
-    assert_eq!(rig.talk(0, &on(1, get("q")).repeat(2)), ["1 basic.get_ok 1 -2", "1 basic.get_ok 2 -1"]);
+    assert_eq!(
+        rig.talk(0, &on(1, get("q")).repeat(2)),
+        ["1 basic.get_ok 1 -2", "1 basic.get_ok 2 -1"]
+    );
 }
 
 #[test]
 fn the_largest_body_passes_between_any_frame_sizes_with_its_properties() {
     let mut rig = Rig::with_queue();
     let body: Vec<u8> = (0..BODY_BYTES_MAX).map(|at| (at % 251) as u8).collect();
-    let headers = Table::from_iter([("small", Value::I16(-1)), ("bytes", Value::Text(b"\xff"[..].into()))]);
-    let properties = Properties { headers: Some(headers), priority: Some(3), ..Properties::default() };
+    let headers = Table::from_iter([
+        ("small", Value::I16(-1)),
+        ("bytes", Value::Text(b"\xff"[..].into())),
+    ]);
+    let properties = Properties {
+        headers: Some(headers),
+        priority: Some(3),
+        ..Properties::default()
+    };
     let mut bytes = on(1, publish_method("q"));
     frame::write_content(&mut bytes, 1, &properties, &body, 131_072);
     bytes.chunks(65_536).for_each(|chunk| rig.send(0, chunk));
@@ -198,8 +342,10 @@ fn the_largest_body_passes_between_any_frame_sizes_with_its_properties() {
     while let Some(frame) = splitter.next_frame(8193 - frame::OVERHEAD).unwrap() {
         match frame.kind {
             Kind::Header => {
-                received.0 =
-                    codec::read_properties(&mut ContentHeader::decode(frame.payload).unwrap().properties).ok()
+                received.0 = codec::read_properties(
+                    &mut ContentHeader::decode(frame.payload).unwrap().properties,
+                )
+                .ok()
             }
             Kind::Body => received.1.extend_from_slice(&frame.payload),
             _ => {}
@@ -212,7 +358,8 @@ fn the_largest_body_passes_between_any_frame_sizes_with_its_properties() {
 fn a_topic_that_was_just_made_is_found() {
     let mut rig = Rig::with_queue();
     rig.is_committing = false;
-    let (durable, exclusive, auto_delete, nowait, arguments) = (false, false, false, false, Table::default());
+    let (durable, exclusive, auto_delete, nowait, arguments) =
+        (false, false, false, false, Table::default());
     let check = Method::QueueDeclare {
         queue: text("new"),
         passive: true,
@@ -222,7 +369,10 @@ fn a_topic_that_was_just_made_is_found() {
         nowait,
         arguments,
     };
-    assert_eq!(rig.talk(0, &[on(1, check), on(1, Method::TxSelect)].concat()), NOTHING);
+    assert_eq!(
+        rig.talk(0, &[on(1, check), on(1, Method::TxSelect)].concat()),
+        NOTHING
+    );
     rig.queues.set_topics(vec![("new".into(), 0)]);
     rig.commit();
     assert_eq!(rig.read(0), ["1 queue.declare_ok new 0", "1 tx.select_ok"]);
@@ -231,11 +381,23 @@ fn a_topic_that_was_just_made_is_found() {
 #[test]
 fn what_rabbitmq_4_3_does_not_allow_warns_once() {
     let mut rig = Rig::with_queue();
-    let qos = |prefetch_count, global| Method::BasicQos { prefetch_size: 0, prefetch_count, global };
+    let qos = |prefetch_count, global| Method::BasicQos {
+        prefetch_size: 0,
+        prefetch_count,
+        global,
+    };
     let transient = |name| {
         let (passive, durable, exclusive, auto_delete, nowait) = (false, false, false, true, false);
         let (queue, arguments) = (text(name), Table::default());
-        Method::QueueDeclare { queue, passive, durable, exclusive, auto_delete, nowait, arguments }
+        Method::QueueDeclare {
+            queue,
+            passive,
+            durable,
+            exclusive,
+            auto_delete,
+            nowait,
+            arguments,
+        }
     };
     for method in [declare("", Table::default()), qos(1, false), qos(0, true)] {
         rig.call(0, method);
@@ -244,7 +406,12 @@ fn what_rabbitmq_4_3_does_not_allow_warns_once() {
     for method in [transient("a"), transient("b"), qos(1, true), qos(2, true)] {
         rig.call(0, method);
     }
-    let [queue, prefetch] = rig.queues.warnings() else { panic!("{:?}", rig.queues.warnings()) };
-    assert!(queue.starts_with("queue 'a' in vhost '/' is neither durable nor exclusive"), "{queue}");
+    let [queue, prefetch] = rig.queues.warnings() else {
+        panic!("{:?}", rig.queues.warnings())
+    };
+    assert!(
+        queue.starts_with("queue 'a' in vhost '/' is neither durable nor exclusive"),
+        "{queue}"
+    );
     assert!(prefetch.contains("global prefetch"), "{prefetch}");
 }

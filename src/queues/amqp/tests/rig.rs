@@ -2,7 +2,9 @@
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_queues::{ConnectionId, Options, Output, Properties, Queues, Record, Table, TopicRequest, Value};
+use tabmq_queues::{
+    ConnectionId, Options, Output, Properties, Queues, Record, Table, TopicRequest, Value,
+};
 
 use crate::Connection;
 use crate::frame::{self, ContentHeader, Kind, PROTOCOL_HEADER, Splitter};
@@ -23,9 +25,21 @@ pub struct Rig {
 impl Rig {
     pub fn new() -> Self {
         let now = Instant(1_000_000);
-        let mut queues = Queues::new(now, Options { seed: 1, cache_bytes: 1 << 30 });
+        let mut queues = Queues::new(
+            now,
+            Options {
+                seed: 1,
+                cache_bytes: 1 << 30,
+            },
+        );
         queues.loaded(now).expect("an empty journal loads");
-        let mut rig = Self { now, queues, connections: Vec::new(), is_committing: true, next_offset: 0 };
+        let mut rig = Self {
+            now,
+            queues,
+            connections: Vec::new(),
+            is_committing: true,
+            next_offset: 0,
+        };
         rig.run();
         rig
     }
@@ -34,7 +48,10 @@ impl Rig {
     pub fn with_queue() -> Self {
         let mut rig = Self::new();
         let client = rig.open(131_072, 0);
-        assert_eq!(rig.call(client, declare("q", Table::default())), ["1 queue.declare_ok q 0"]);
+        assert_eq!(
+            rig.call(client, declare("q", Table::default())),
+            ["1 queue.declare_ok q 0"]
+        );
         rig
     }
 
@@ -51,7 +68,12 @@ impl Rig {
     /// A client that has opened channel 1.
     pub fn open(&mut self, frame_max: u32, heartbeat: u16) -> usize {
         let client = self.accept();
-        assert_eq!(self.talk(client, &opening(frame_max, heartbeat)).last().unwrap(), "1 channel.open_ok");
+        assert_eq!(
+            self.talk(client, &opening(frame_max, heartbeat))
+                .last()
+                .unwrap(),
+            "1 channel.open_ok"
+        );
         client
     }
 
@@ -90,7 +112,9 @@ impl Rig {
     pub fn pass(&mut self, ms: u64) {
         let end = self.now + Duration::from_millis(ms);
         let next = |rig: &Self| {
-            (0..rig.connections.len()).filter_map(|n| Some((rig.connections[n].deadline()?, n))).min()
+            (0..rig.connections.len())
+                .filter_map(|n| Some((rig.connections[n].deadline()?, n)))
+                .min()
         };
         while let Some((at, client)) = next(self).filter(|(at, _)| *at <= end) {
             self.now = self.now.max(at);
@@ -103,7 +127,12 @@ impl Rig {
         self.run();
     }
 
-    pub fn block(&mut self, client: usize, reason: Option<&'static str>, notify: bool) -> Vec<String> {
+    pub fn block(
+        &mut self,
+        client: usize,
+        reason: Option<&'static str>,
+        notify: bool,
+    ) -> Vec<String> {
         self.connections[client].set_blocked(self.now, reason, notify, &mut self.queues);
         self.run();
         self.read(client)
@@ -124,11 +153,21 @@ impl Rig {
                 | Output::Failed(session, _)
                 | Output::Confirm { session, .. }) = output
                 else {
-                    let Output::Evicted { connection, .. } = output else { unreachable!() };
-                    self.connections[connection.0 as usize].output(self.now, output, &mut self.queues);
+                    let Output::Evicted { connection, .. } = output else {
+                        unreachable!()
+                    };
+                    self.connections[connection.0 as usize].output(
+                        self.now,
+                        output,
+                        &mut self.queues,
+                    );
                     continue;
                 };
-                self.connections[session.connection.0 as usize].output(self.now, output, &mut self.queues);
+                self.connections[session.connection.0 as usize].output(
+                    self.now,
+                    output,
+                    &mut self.queues,
+                );
             } else if !self.is_committing {
                 return;
             } else if let Some(batch) = self.queues.take_batch() {
@@ -149,16 +188,24 @@ pub fn summary(bytes: Vec<u8>) -> Vec<String> {
     let mut splitter = Splitter::default();
     splitter.push(bytes.into());
     let mut lines: Vec<String> = Vec::new();
-    while let Some(frame) = splitter.next_frame(usize::MAX).expect("the server's frames are whole") {
+    while let Some(frame) = splitter
+        .next_frame(usize::MAX)
+        .expect("the server's frames are whole")
+    {
         match frame.kind {
-            Kind::Method => {
-                lines.push(format!("{} {}", frame.channel, line(Method::decode(frame.payload).unwrap())))
-            }
+            Kind::Method => lines.push(format!(
+                "{} {}",
+                frame.channel,
+                line(Method::decode(frame.payload).unwrap())
+            )),
             Kind::Header => {
                 ContentHeader::decode(frame.payload).expect("a content header");
                 lines.last_mut().unwrap().push(' ');
             }
-            Kind::Body => lines.last_mut().unwrap().push_str(&String::from_utf8_lossy(&frame.payload)),
+            Kind::Body => lines
+                .last_mut()
+                .unwrap()
+                .push_str(&String::from_utf8_lossy(&frame.payload)),
             _ => lines.push("heartbeat".into()),
         }
     }
@@ -170,21 +217,60 @@ fn line(method: Method) -> String {
     let text = |bytes: &Bytes| String::from_utf8(bytes.to_vec()).expect("UTF-8");
     let mark = |is_set: &bool, word: &'static str| if *is_set { word } else { "" };
     let details = match &method {
-        Method::ConnectionClose { reply_code, reply_text, class_id, method_id }
-        | Method::ChannelClose { reply_code, reply_text, class_id, method_id } => {
+        Method::ConnectionClose {
+            reply_code,
+            reply_text,
+            class_id,
+            method_id,
+        }
+        | Method::ChannelClose {
+            reply_code,
+            reply_text,
+            class_id,
+            method_id,
+        } => {
             format!("{reply_code} {class_id}.{method_id} {}", text(reply_text))
         }
-        Method::BasicAck { delivery_tag, multiple } | Method::BasicNack { delivery_tag, multiple, .. } => {
+        Method::BasicAck {
+            delivery_tag,
+            multiple,
+        }
+        | Method::BasicNack {
+            delivery_tag,
+            multiple,
+            ..
+        } => {
             format!("{delivery_tag}{}", mark(multiple, " multiple"))
         }
-        Method::BasicDeliver { delivery_tag, redelivered, .. }
-        | Method::BasicGetOk { delivery_tag, redelivered, .. } => {
+        Method::BasicDeliver {
+            delivery_tag,
+            redelivered,
+            ..
+        }
+        | Method::BasicGetOk {
+            delivery_tag,
+            redelivered,
+            ..
+        } => {
             format!("{delivery_tag}{}", mark(redelivered, " again"))
         }
-        Method::QueueDeclareOk { queue, message_count, .. } => format!("{} {message_count}", text(queue)),
-        Method::BasicReturn { reply_code, reply_text, .. } => format!("{reply_code} {}", text(reply_text)),
-        Method::BasicConsumeOk { consumer_tag: detail }
-        | Method::BasicCancel { consumer_tag: detail, .. }
+        Method::QueueDeclareOk {
+            queue,
+            message_count,
+            ..
+        } => format!("{} {message_count}", text(queue)),
+        Method::BasicReturn {
+            reply_code,
+            reply_text,
+            ..
+        } => format!("{reply_code} {}", text(reply_text)),
+        Method::BasicConsumeOk {
+            consumer_tag: detail,
+        }
+        | Method::BasicCancel {
+            consumer_tag: detail,
+            ..
+        }
         | Method::ConnectionBlocked { reason: detail } => text(detail),
         _ => return method.name().into(),
     };
@@ -203,13 +289,18 @@ pub fn on(channel: u16, method: Method) -> Vec<u8> {
 
 pub fn raw(kind: u8, channel: u16, payload: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
-    frame::write_frame(&mut bytes, Kind::of(kind), channel, |to| to.extend_from_slice(payload));
+    frame::write_frame(&mut bytes, Kind::of(kind), channel, |to| {
+        to.extend_from_slice(payload)
+    });
     bytes
 }
 
 /// The protocol header and connection.start-ok.
 pub fn login(mechanism: &str, response: &[u8], capabilities: &[&str]) -> Vec<u8> {
-    let capabilities = capabilities.iter().map(|name| (name, Value::Bool(true))).collect();
+    let capabilities = capabilities
+        .iter()
+        .map(|name| (name, Value::Bool(true)))
+        .collect();
     let start_ok = Method::ConnectionStartOk {
         client_properties: Table::from_iter([("capabilities", Value::Table(capabilities))]),
         mechanism: text(mechanism),
@@ -220,35 +311,78 @@ pub fn login(mechanism: &str, response: &[u8], capabilities: &[&str]) -> Vec<u8>
 }
 
 pub fn guest() -> Vec<u8> {
-    login("PLAIN", b"\0guest\0guest", &["connection.blocked", "consumer_cancel_notify"])
+    login(
+        "PLAIN",
+        b"\0guest\0guest",
+        &["connection.blocked", "consumer_cancel_notify"],
+    )
 }
 
 /// All from the protocol header to channel.open.
 pub fn opening(frame_max: u32, heartbeat: u16) -> Vec<u8> {
-    [guest(), tune(2047, frame_max, heartbeat), open_vhost("/"), on(1, Method::ChannelOpen)].concat()
+    [
+        guest(),
+        tune(2047, frame_max, heartbeat),
+        open_vhost("/"),
+        on(1, Method::ChannelOpen),
+    ]
+    .concat()
 }
 
 pub fn tune(channel_max: u16, frame_max: u32, heartbeat: u16) -> Vec<u8> {
-    on(0, Method::ConnectionTuneOk { channel_max, frame_max, heartbeat })
+    on(
+        0,
+        Method::ConnectionTuneOk {
+            channel_max,
+            frame_max,
+            heartbeat,
+        },
+    )
 }
 
 pub fn open_vhost(name: &str) -> Vec<u8> {
-    on(0, Method::ConnectionOpen { virtual_host: text(name) })
+    on(
+        0,
+        Method::ConnectionOpen {
+            virtual_host: text(name),
+        },
+    )
 }
 
 pub fn close_connection() -> Vec<u8> {
-    on(0, Method::ConnectionClose { reply_code: 200, reply_text: text("bye"), class_id: 0, method_id: 0 })
+    on(
+        0,
+        Method::ConnectionClose {
+            reply_code: 200,
+            reply_text: text("bye"),
+            class_id: 0,
+            method_id: 0,
+        },
+    )
 }
 
 pub fn close_channel() -> Method {
-    Method::ChannelClose { reply_code: 200, reply_text: text("bye"), class_id: 0, method_id: 0 }
+    Method::ChannelClose {
+        reply_code: 200,
+        reply_text: text("bye"),
+        class_id: 0,
+        method_id: 0,
+    }
 }
 
 /// A durable queue; an exclusive one if it has no name.
 pub fn declare(name: &str, arguments: Table) -> Method {
     let (queue, exclusive) = (text(name), name.is_empty());
     let (passive, auto_delete, nowait) = (false, false, false);
-    Method::QueueDeclare { queue, passive, durable: !exclusive, exclusive, auto_delete, nowait, arguments }
+    Method::QueueDeclare {
+        queue,
+        passive,
+        durable: !exclusive,
+        exclusive,
+        auto_delete,
+        nowait,
+        arguments,
+    }
 }
 
 pub fn consume(queue: &str, tag: &str, no_ack: bool) -> Method {
@@ -265,16 +399,27 @@ pub fn consume(queue: &str, tag: &str, no_ack: bool) -> Method {
 }
 
 pub fn get(queue: &str) -> Method {
-    Method::BasicGet { queue: text(queue), no_ack: false }
+    Method::BasicGet {
+        queue: text(queue),
+        no_ack: false,
+    }
 }
 
 pub fn ack(delivery_tag: u64, multiple: bool) -> Method {
-    Method::BasicAck { delivery_tag, multiple }
+    Method::BasicAck {
+        delivery_tag,
+        multiple,
+    }
 }
 
 /// Mandatory, through the default exchange.
 pub fn publish_method(key: &str) -> Method {
-    Method::BasicPublish { exchange: Bytes::new(), routing_key: text(key), mandatory: true, immediate: false }
+    Method::BasicPublish {
+        exchange: Bytes::new(),
+        routing_key: text(key),
+        mandatory: true,
+        immediate: false,
+    }
 }
 
 /// A persistent message on channel 1.
@@ -284,14 +429,21 @@ pub fn publish(key: &str, body: &str) -> Vec<u8> {
 
 pub fn publish_with(key: &str, body: &str, delivery_mode: u8, frame_max: u32) -> Vec<u8> {
     let mut bytes = on(1, publish_method(key));
-    let properties = Properties { delivery_mode: Some(delivery_mode), ..Properties::default() };
+    let properties = Properties {
+        delivery_mode: Some(delivery_mode),
+        ..Properties::default()
+    };
     frame::write_content(&mut bytes, 1, &properties, body.as_bytes(), frame_max);
     bytes
 }
 
 /// A header frame of the class `basic` without properties.
 pub fn header(channel: u16, body_size: u64) -> Vec<u8> {
-    raw(2, channel, &[&[0, 60, 0, 0][..], &body_size.to_be_bytes(), &[0, 0]].concat())
+    raw(
+        2,
+        channel,
+        &[&[0, 60, 0, 0][..], &body_size.to_be_bytes(), &[0, 0]].concat(),
+    )
 }
 
 pub fn confirm_select() -> Method {

@@ -20,13 +20,23 @@ fn a_method_has_the_bytes_of_the_specification() {
         nowait,
         arguments,
     };
-    assert_eq!(on(5, method), b"\x01\0\x05\0\0\0\x0d\0\x32\0\x0a\0\0\x01q\x0a\0\0\0\0\xce");
+    assert_eq!(
+        on(5, method),
+        b"\x01\0\x05\0\0\0\x0d\0\x32\0\x0a\0\0\x01q\x0a\0\0\0\0\xce"
+    );
 }
 
 #[test]
 fn each_method_is_written_as_it_was_read_and_refused_at_any_other_length() {
     for &(class, id, name) in Method::ALL {
-        let payload = |length| [&class.to_be_bytes()[..], &id.to_be_bytes(), &vec![0; length]].concat();
+        let payload = |length| {
+            [
+                &class.to_be_bytes()[..],
+                &id.to_be_bytes(),
+                &vec![0; length],
+            ]
+            .concat()
+        };
         let mut read = (0..40).filter_map(|length| match Method::decode(payload(length).into()) {
             Ok(method) => Some((length, method)),
             Err(MethodError::Fields(..)) => None,

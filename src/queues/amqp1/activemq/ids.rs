@@ -11,8 +11,11 @@ const BINARY: &str = "AMQP_BINARY:";
 
 /// `None` for a value that is no id.
 pub fn to_text(id: &Value) -> Option<Bytes> {
-    let has_prefix =
-        |text: &Bytes| [STRING, UUID, ULONG, BINARY].iter().any(|it| text.starts_with(it.as_bytes()));
+    let has_prefix = |text: &Bytes| {
+        [STRING, UUID, ULONG, BINARY]
+            .iter()
+            .any(|it| text.starts_with(it.as_bytes()))
+    };
     Some(match id {
         Value::String(text) if has_prefix(text) => [STRING.as_bytes(), text].concat().into(),
         Value::String(text) => text.clone(),
@@ -48,7 +51,9 @@ pub fn string(text: &Bytes) -> Value {
 }
 
 pub fn uuid(bytes: &[u8; 16]) -> String {
-    [0..4, 4..6, 6..8, 8..10, 10..16].map(|part| hex(&bytes[part])).join("-")
+    [0..4, 4..6, 6..8, 8..10, 10..16]
+        .map(|part| hex(&bytes[part]))
+        .join("-")
 }
 
 fn hex(bytes: &[u8]) -> String {
@@ -61,5 +66,8 @@ fn hex(bytes: &[u8]) -> String {
 
 fn of_hex(text: &str) -> Option<Vec<u8>> {
     let digit = |byte: Option<&u8>| Some(char::from(*byte?).to_digit(16)? as u8);
-    text.as_bytes().chunks(2).map(|pair| Some(digit(pair.first())? << 4 | digit(pair.get(1))?)).collect()
+    text.as_bytes()
+        .chunks(2)
+        .map(|pair| Some(digit(pair.first())? << 4 | digit(pair.get(1))?))
+        .collect()
 }

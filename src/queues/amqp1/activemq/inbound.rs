@@ -35,9 +35,16 @@ pub fn malformed(error: crate::Error) -> Error {
 
 /// The message, and the places of its body among the client's bytes. `date` is in ms since the Unix epoch.
 pub fn read(sections: &Sections, date: i64) -> Result<(JmsMessage, Vec<Range<usize>>), Error> {
-    let Sections { header, properties: fields, .. } = sections;
+    let Sections {
+        header,
+        properties: fields,
+        ..
+    } = sections;
     let time = |index| time_of(fields.get(index)).filter(|ms| *ms != 0);
-    let ttl = header.number(header::TTL).map_err(malformed)?.filter(|ms| *ms > 0);
+    let ttl = header
+        .number(header::TTL)
+        .map_err(malformed)?
+        .filter(|ms| *ms > 0);
     let priority = header.number(header::PRIORITY).map_err(malformed)?;
     let (body_kind, body, cuts) = read_body(sections);
     let message = JmsMessage {
@@ -45,7 +52,9 @@ pub fn read(sections: &Sections, date: i64) -> Result<(JmsMessage, Vec<Range<usi
         is_persistent: header.flag(header::DURABLE).map_err(malformed)?,
         priority: priority.map_or(DEFAULT_PRIORITY, |priority| priority.min(9) as u8),
         timestamp: time(property::CREATION_TIME).unwrap_or(0),
-        expiration: time(property::ABSOLUTE_EXPIRY_TIME).or(ttl.map(|ms| date + i64::from(ms))).unwrap_or(0),
+        expiration: time(property::ABSOLUTE_EXPIRY_TIME)
+            .or(ttl.map(|ms| date + i64::from(ms)))
+            .unwrap_or(0),
         correlation_id: ids::to_text(fields.get(property::CORRELATION_ID)),
         reply_to: fields
             .get(property::REPLY_TO)
@@ -61,16 +70,29 @@ pub fn read(sections: &Sections, date: i64) -> Result<(JmsMessage, Vec<Range<usi
 }
 
 /// Adds the client's bytes, and what the other dialect and the page go by.
-pub fn complete(message: &mut Message, sections: &Sections, cuts: &[Range<usize>]) -> Result<(), Error> {
+pub fn complete(
+    message: &mut Message,
+    sections: &Sections,
+    cuts: &[Range<usize>],
+) -> Result<(), Error> {
     if cuts.is_empty() && sections.payload.len() + message.body.len() > MESSAGE_BYTES_MAX {
         return Err(Exception::MessageFormat.because(format!(
             "A map or a list is stored for OpenWire too, and both copies together have at most {MESSAGE_BYTES_MAX} bytes"
         )));
     }
     stored::keep(message, &sections.payload, cuts);
-    if sections.parts.first().is_some_and(|part| part.code == code::DATA) {
+    if sections
+        .parts
+        .first()
+        .is_some_and(|part| part.code == code::DATA)
+    {
         let short = |index| {
-            sections.properties.get(index).as_text().filter(|it| it.len() <= SHORT_BYTES_MAX).cloned()
+            sections
+                .properties
+                .get(index)
+                .as_text()
+                .filter(|it| it.len() <= SHORT_BYTES_MAX)
+                .cloned()
         };
         let properties = &mut message.properties;
         properties.content_type = short(property::CONTENT_TYPE).or(properties.content_type.take());
@@ -82,31 +104,70 @@ pub fn complete(message: &mut Message, sections: &Sections, cuts: &[Range<usize>
 fn read_properties(sections: &Sections, date: i64) -> Table {
     let mut table = Table::default();
     // The first of two with one name counts.
-    let mut add = |name: Bytes, value: Option<Jms>| table.0.extend(value.map(|value| (name, value)));
+    let mut add =
+        |name: Bytes, value: Option<Jms>| table.0.extend(value.map(|value| (name, value)));
     for (index, name) in PROPERTIES {
-        add(name.into(), sections.properties.get(index).as_text().cloned().map(Jms::Text));
+        add(
+            name.into(),
+            sections
+                .properties
+                .get(index)
+                .as_text()
+                .cloned()
+                .map(Jms::Text),
+        );
     }
-    let sequence = sections.properties.get(property::GROUP_SEQUENCE).as_integer();
-    let has_group = sections.properties.get(property::GROUP_ID).as_text().is_some();
+    let sequence = sections
+        .properties
+        .get(property::GROUP_SEQUENCE)
+        .as_integer();
+    let has_group = sections
+        .properties
+        .get(property::GROUP_ID)
+        .as_text()
+        .is_some();
     add(
         fields::GROUP_SEQUENCE.into(),
-        sequence.filter(|it| *it != 0 && has_group).map(|it| Jms::I32(it as i32)),
+        sequence
+            .filter(|it| *it != 0 && has_group)
+            .map(|it| Jms::I32(it as i32)),
     );
 
     let annotation = |name| sections.annotations.get(name);
-    let number = |name| annotation(name).and_then(time_of).filter(|number| *number > 0);
-    let delay = number("x-opt-delivery-time").map(|at| at - date).filter(|ms| *ms > 0);
-    add("AMQ_SCHEDULED_DELAY".into(), delay.or(number("x-opt-delivery-delay")).map(Jms::I64));
-    add("AMQ_SCHEDULED_REPEAT".into(), number("x-opt-delivery-repeat").map(Jms::I64));
-    add("AMQ_SCHEDULED_PERIOD".into(), number("x-opt-delivery-period").map(Jms::I64));
-    add("AMQ_SCHEDULED_CRON".into(), annotation("x-opt-delivery-cron").and_then(to_property));
+    let number = |name| {
+        annotation(name)
+            .and_then(time_of)
+            .filter(|number| *number > 0)
+    };
+    let delay = number("x-opt-delivery-time")
+        .map(|at| at - date)
+        .filter(|ms| *ms > 0);
+    add(
+        "AMQ_SCHEDULED_DELAY".into(),
+        delay.or(number("x-opt-delivery-delay")).map(Jms::I64),
+    );
+    add(
+        "AMQ_SCHEDULED_REPEAT".into(),
+        number("x-opt-delivery-repeat").map(Jms::I64),
+    );
+    add(
+        "AMQ_SCHEDULED_PERIOD".into(),
+        number("x-opt-delivery-period").map(Jms::I64),
+    );
+    add(
+        "AMQ_SCHEDULED_CRON".into(),
+        annotation("x-opt-delivery-cron").and_then(to_property),
+    );
     for (name, value) in sections.annotations.entries() {
         // Those of Qpid JMS only repeat what the message has in its fields.
         let is_shown = |name: &&Bytes| {
             !name.starts_with(b"x-opt-jms-") && ANNOTATION.len() + name.len() <= SHORT_BYTES_MAX
         };
         if let Some(name) = name.as_text().filter(is_shown) {
-            add([ANNOTATION.as_bytes(), name].concat().into(), to_property(value));
+            add(
+                [ANNOTATION.as_bytes(), name].concat().into(),
+                to_property(value),
+            );
         }
     }
     for (name, value) in sections.application_properties.entries() {
@@ -118,16 +179,25 @@ fn read_properties(sections: &Sections, date: i64) -> Table {
 }
 
 fn time_of(value: &Value) -> Option<i64> {
-    if let Value::Timestamp(ms) = value { Some(*ms) } else { value.as_integer() }
+    if let Value::Timestamp(ms) = value {
+        Some(*ms)
+    } else {
+        value.as_integer()
+    }
 }
 
 fn read_body(sections: &Sections) -> (BodyKind, Bytes, Vec<Range<usize>>) {
     let Sections { payload, parts, .. } = sections;
     let content_type = sections.properties.get(property::CONTENT_TYPE).as_str();
-    let binary = if content_type == Some(JAVA_OBJECT) { BodyKind::Object } else { BodyKind::Bytes };
+    let binary = if content_type == Some(JAVA_OBJECT) {
+        BodyKind::Object
+    } else {
+        BodyKind::Bytes
+    };
     let says_text = content_type.is_some_and(is_text);
     let cuts = Vec::from_iter(parts.iter().map(|part| part.content.clone()));
-    let is_utf8 = || matches!(&cuts[..], [one] if std::str::from_utf8(&payload[one.clone()]).is_ok());
+    let is_utf8 =
+        || matches!(&cuts[..], [one] if std::str::from_utf8(&payload[one.clone()]).is_ok());
     let kind = match parts.first().map(|part| (part.code, part.format)) {
         None if says_text => BodyKind::NoText,
         None if binary == BodyKind::Object
@@ -143,12 +213,20 @@ fn read_body(sections: &Sections) -> (BodyKind, Bytes, Vec<Range<usize>>) {
         Some(_) => {
             let value = sections.value().ok().filter(|_| parts.len() == 1);
             return match value.as_ref().and_then(to_item) {
-                Some(map @ Jms::Table(_)) => (BodyKind::Map, tabmq_openwire::write_body(&map), Vec::new()),
-                Some(list @ Jms::Array(_)) => {
-                    (BodyKind::Stream, tabmq_openwire::write_body(&list), Vec::new())
+                Some(map @ Jms::Table(_)) => {
+                    (BodyKind::Map, tabmq_openwire::write_body(&map), Vec::new())
                 }
+                Some(list @ Jms::Array(_)) => (
+                    BodyKind::Stream,
+                    tabmq_openwire::write_body(&list),
+                    Vec::new(),
+                ),
                 // What JMS has no form for is the bytes of the whole message, as in ActiveMQ.
-                _ => (BodyKind::Bytes, Bytes::new(), Vec::from_iter(std::iter::once(0..payload.len()))),
+                _ => (
+                    BodyKind::Bytes,
+                    Bytes::new(),
+                    Vec::from_iter(std::iter::once(0..payload.len())),
+                ),
             };
         }
     };
@@ -165,20 +243,34 @@ fn is_text(content_type: &str) -> bool {
         Some(("application", rest)) => rest.ends_with("+xml") || rest.ends_with("+json"),
         _ => false,
     };
-    says_text && pieces.filter_map(|it| it.strip_prefix("charset=")).all(|it| matches!(it, "utf-8" | "utf8"))
+    says_text
+        && pieces
+            .filter_map(|it| it.strip_prefix("charset="))
+            .all(|it| matches!(it, "utf-8" | "utf8"))
 }
 
 /// A value in a map or a stream. `None` if it has a part that OpenWire can't hold.
 fn to_item(value: &Value) -> Option<Jms> {
     let entry = |(name, value): &(Value, Value)| {
-        Some((name.as_text().filter(|name| name.len() <= KEY_BYTES_MAX)?.clone(), to_item(value)?))
+        Some((
+            name.as_text()
+                .filter(|name| name.len() <= KEY_BYTES_MAX)?
+                .clone(),
+            to_item(value)?,
+        ))
     };
     match value {
         Value::Char(unit) => u16::try_from(*unit).ok().map(Jms::U16),
-        Value::List(items) => items.iter().map(to_item).collect::<Option<_>>().map(Jms::Array),
-        Value::Map(entries) => {
-            entries.iter().map(entry).collect::<Option<_>>().map(|it| Jms::Table(Table(it)))
-        }
+        Value::List(items) => items
+            .iter()
+            .map(to_item)
+            .collect::<Option<_>>()
+            .map(Jms::Array),
+        Value::Map(entries) => entries
+            .iter()
+            .map(entry)
+            .collect::<Option<_>>()
+            .map(|it| Jms::Table(Table(it))),
         _ => to_property(value),
     }
 }

@@ -51,9 +51,15 @@ impl ActiveMq {
     ) -> Result<(), Error> {
         if attach.is_receiver && attach.settles_second() {
             let text = "ActiveMQ answers an AMQP 1.0 receiver that asks for the settle mode 'second' with 'first'. Use 'first'.";
-            context.queues.warn("unsupported protocols", "settle mode second for JMS", text);
+            context
+                .queues
+                .warn("unsupported protocols", "settle mode second for JMS", text);
         }
-        let terminus = if attach.is_receiver { &mut attach.source } else { &mut attach.target };
+        let terminus = if attach.is_receiver {
+            &mut attach.source
+        } else {
+            &mut attach.target
+        };
         let address = terminus.as_ref().and_then(|it| it.address().ok().flatten());
         if let Some(address) =
             address.filter(|it| it.starts_with("/queues/") || it.starts_with("/exchanges/"))
@@ -62,10 +68,16 @@ impl ActiveMq {
                 "the address '{address:.255}' has RabbitMQ's form. On ActiveMQ's port, all of it is a queue's name. Use NAME \
                  or topic://NAME, or connect to --amqp-port."
             );
-            context.queues.warn("unsupported protocols", "RabbitMQ's addresses for JMS", &text);
+            context.queues.warn(
+                "unsupported protocols",
+                "RabbitMQ's addresses for JMS",
+                &text,
+            );
         }
         let dynamic = terminus.as_mut().filter(|terminus| terminus.is_dynamic());
-        let temporary = dynamic.map(|terminus| add_temporary(terminus, client, context)).transpose()?;
+        let temporary = dynamic
+            .map(|terminus| add_temporary(terminus, client, context))
+            .transpose()?;
         let role = match attach.is_receiver {
             true => subscribe(attach, client, context).map(Role::Consumer),
             false => role_of_target(attach.target.as_ref(), client, context),
@@ -85,27 +97,36 @@ impl ActiveMq {
         client: &mut Client,
         context: &mut Context,
     ) -> Result<(), tabmq_jms::Error> {
-        let Some(Link { role, temporary }) = self.links.remove(&id) else { return Ok(()) };
+        let Some(Link { role, temporary }) = self.links.remove(&id) else {
+            return Ok(());
+        };
         match role {
             // The endpoint drops the message that has ended the link, and those behind it, whatever their transaction.
             Role::Producer(_) if self.endpoint.has_detached(id) => {
                 let error = tabmq_jms::Error::new("The server has ended a producer's link");
                 for link in self.links.values() {
                     if let Role::Coordinator(transactions) = &link.role {
-                        transactions.iter().for_each(|name| client.fail_transaction(name, &error));
+                        transactions
+                            .iter()
+                            .for_each(|name| client.fail_transaction(name, &error));
                     }
                 }
             }
             Role::Producer(_) => {}
             Role::Coordinator(transactions) => {
-                transactions.iter().try_for_each(|name| client.discharge(name, false, context))?;
+                transactions
+                    .iter()
+                    .try_for_each(|name| client.discharge(name, false, context))?;
             }
-            Role::Consumer(Consumer { number, durable, .. }) => {
+            Role::Consumer(Consumer {
+                number, durable, ..
+            }) => {
                 self.consumers.remove(&number);
                 // As in ActiveMQ, the end of a session counts its messages as delivered, and a detach does not.
                 client.detach(number, !self.endpoint.has_link(id), context);
-                if let Some((name, client_id)) =
-                    durable.filter(|_| is_closed).zip(client.client_id().cloned())
+                if let Some((name, client_id)) = durable
+                    .filter(|_| is_closed)
+                    .zip(client.client_id().cloned())
                 {
                     client.remove_subscription(&client_id, &name, context)?;
                 }
@@ -119,7 +140,10 @@ impl ActiveMq {
 /// The parts of a destination, and its options. A name without a prefix has the kind of the first, or is a queue.
 pub fn parse_address(text: &str) -> (Vec<Address>, &str) {
     let (names, options) = text.split_once('?').unwrap_or((text, ""));
-    (Address::parse_list(names, Address::parse(names, AddressKind::Queue).kind), options)
+    (
+        Address::parse_list(names, Address::parse(names, AddressKind::Queue).kind),
+        options,
+    )
 }
 
 fn add_temporary(
@@ -132,7 +156,10 @@ fn add_temporary(
     } else {
         AddressKind::TempQueue
     };
-    let address = Address { kind, name: context.queues.new_jms_id().into() };
+    let address = Address {
+        kind,
+        name: context.queues.new_jms_id().into(),
+    };
     client.add_destination(&address, context)?;
     terminus.set_address(&address.to_string());
     Ok(address)
@@ -155,25 +182,34 @@ fn role_of_target(
             false => Ok(Role::Coordinator(Vec::new())),
         };
     }
-    let to = target.address()?.filter(|address| !address.is_empty()).map(|address| parse_address(address).0);
-    to.as_ref().map(|to| client.use_destinations(to, context)).transpose()?;
+    let to = target
+        .address()?
+        .filter(|address| !address.is_empty())
+        .map(|address| parse_address(address).0);
+    to.as_ref()
+        .map(|to| client.use_destinations(to, context))
+        .transpose()?;
     Ok(Role::Producer(to))
 }
 
-fn subscribe(attach: &mut Attach, client: &mut Client, context: &mut Context) -> Result<Consumer, Error> {
+fn subscribe(
+    attach: &mut Attach,
+    client: &mut Client,
+    context: &mut Context,
+) -> Result<Consumer, Error> {
     let source = match attach.source.take() {
         Some(source) => source,
         None => stored_source(&attach.name, client, context.queues)?,
     };
     let source = attach.source.insert(source);
     if source.has_capability("shared") {
-        return Err(
-            Condition::NOT_IMPLEMENTED.because("shared subscriptions are not supported; use a virtual topic")
-        );
+        return Err(Condition::NOT_IMPLEMENTED
+            .because("shared subscriptions are not supported; use a virtual topic"));
     }
     let address = source.address()?.filter(|address| !address.is_empty());
-    let (from, options) =
-        parse_address(address.ok_or_else(|| Condition::INVALID_FIELD.because("source address not set"))?);
+    let (from, options) = parse_address(
+        address.ok_or_else(|| Condition::INVALID_FIELD.because("source address not set"))?,
+    );
     let is_queue = from.iter().all(|part| part.kind.is_queue());
     let durable = (source.is_durable() && !is_queue).then(|| attach.name.clone());
     let mut asked = Subscription {
@@ -187,21 +223,35 @@ fn subscribe(attach: &mut Attach, client: &mut Client, context: &mut Context) ->
     read_filters(source, &mut asked, context.queues)?;
     let default_outcome = source.default_outcome()?.unwrap_or(Outcome::Released);
     let number = client.subscribe(asked, context)?;
-    Ok(Consumer { number, is_presettled: attach.is_presettled, default_outcome, durable })
+    Ok(Consumer {
+        number,
+        is_presettled: attach.is_presettled,
+        default_outcome,
+        durable,
+    })
 }
 
 /// Options such as `?consumer.exclusive=true`.
 fn read_options(options: &str, asked: &mut Subscription, queues: &mut Queues) -> Result<(), Error> {
-    for option in options.split('&').filter_map(|option| option.strip_prefix("consumer.")) {
-        let wrong =
-            || Condition::INVALID_FIELD.because(format!("the option consumer.{option} is not supported"));
+    for option in options
+        .split('&')
+        .filter_map(|option| option.strip_prefix("consumer."))
+    {
+        let wrong = || {
+            Condition::INVALID_FIELD
+                .because(format!("the option consumer.{option} is not supported"))
+        };
         match option.split_once('=').ok_or_else(wrong)? {
             ("exclusive", value) => asked.is_exclusive = value.eq_ignore_ascii_case("true"),
             ("priority", value) => asked.priority = value.parse().map_err(|_| wrong())?,
             // ActiveMQ replaces them too.
             ("prefetchSize" | "dispatchAsync" | "noLocal" | "selector", _) => {}
             (name @ ("retroactive" | "maximumPendingMessageLimit"), _) => {
-                queues.ignore_setting(tabmq_queues::audit::Place::OpenWire, name, &"an AMQP 1.0 consumer");
+                queues.ignore_setting(
+                    tabmq_queues::audit::Place::OpenWire,
+                    name,
+                    &"an AMQP 1.0 consumer",
+                );
             }
             _ => return Err(wrong()),
         }
@@ -210,23 +260,40 @@ fn read_options(options: &str, asked: &mut Subscription, queues: &mut Queues) ->
 }
 
 /// Leaves the filters that are in effect.
-fn read_filters(source: &mut Terminus, asked: &mut Subscription, queues: &mut Queues) -> Result<(), Error> {
+fn read_filters(
+    source: &mut Terminus,
+    asked: &mut Subscription,
+    queues: &mut Queues,
+) -> Result<(), Error> {
     let find = |(number, symbol): (u64, &str)| {
         source.filters().entries().iter().find_map(|entry| {
-            let Value::Described(filter) = &entry.1 else { return None };
+            let Value::Described(filter) = &entry.1 else {
+                return None;
+            };
             (filter.0 == Value::Ulong(number) || filter.0.as_str() == Some(symbol))
                 .then_some((entry, &filter.1))
         })
     };
     let (selector, no_local) = (find(SELECTOR), find(NO_LOCAL));
     if let Some((_, text)) = selector {
-        let text =
-            text.as_str().ok_or_else(|| Condition::INVALID_FIELD.because("a selector must be a string"))?;
+        let text = text
+            .as_str()
+            .ok_or_else(|| Condition::INVALID_FIELD.because("a selector must be a string"))?;
         asked.selector = text.to_owned();
     }
     asked.no_local = no_local.is_some();
-    let known = Vec::from_iter([selector, no_local].into_iter().flatten().map(|(entry, _)| entry.clone()));
-    if let Some((key, _)) = source.filters().entries().iter().find(|entry| !known.contains(entry)) {
+    let known = Vec::from_iter(
+        [selector, no_local]
+            .into_iter()
+            .flatten()
+            .map(|(entry, _)| entry.clone()),
+    );
+    if let Some((key, _)) = source
+        .filters()
+        .entries()
+        .iter()
+        .find(|entry| !known.contains(entry))
+    {
         let name = format!("{:.255}", key.as_str().unwrap_or(""));
         let text = format!(
             "ignored the filter '{name}' of an AMQP 1.0 consumer, as ActiveMQ does. A selector needs the descriptor {}; in rhea, use \
@@ -241,18 +308,32 @@ fn read_filters(source: &mut Terminus, asked: &mut Subscription, queues: &mut Qu
 
 /// A link without a source resumes the durable subscription of its name. Qpid JMS closes such a link to unsubscribe.
 fn stored_source(name: &str, client: &Client, queues: &Queues) -> Result<Terminus, Error> {
-    let missing = || Condition::new("not-found").because(format!("Unknown subscription link: {name}"));
-    let Subscription { from, selector, no_local, .. } =
-        client.subscription(name, queues).ok_or_else(missing)?;
+    let missing =
+        || Condition::new("not-found").because(format!("Unknown subscription link: {name}"));
+    let Subscription {
+        from,
+        selector,
+        no_local,
+        ..
+    } = client.subscription(name, queues).ok_or_else(missing)?;
     let mut source = Terminus(Fields::new(code::SOURCE));
     source.set_address(&Address::list(&from));
     source.0.set(source::DURABLE, Value::Uint(2));
     source.0.set(source::EXPIRY_POLICY, Value::symbol("never"));
-    source.0.set(source::DISTRIBUTION_MODE, Value::symbol("copy"));
-    let filters = [(SELECTOR, &*selector), (NO_LOCAL, if no_local { "NoLocalFilter{}" } else { "" })];
+    source
+        .0
+        .set(source::DISTRIBUTION_MODE, Value::symbol("copy"));
+    let filters = [
+        (SELECTOR, &*selector),
+        (NO_LOCAL, if no_local { "NoLocalFilter{}" } else { "" }),
+    ];
     let filters = filters.into_iter().filter(|(_, text)| !text.is_empty());
-    let filter =
-        |((number, name), text)| (Value::symbol(name), Value::described(number, Value::string(text)));
+    let filter = |((number, name), text)| {
+        (
+            Value::symbol(name),
+            Value::described(number, Value::string(text)),
+        )
+    };
     source.set_filters(filters.map(filter).collect());
     Ok(source)
 }

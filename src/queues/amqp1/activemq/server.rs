@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use tabmq_jms::{
-    ACTIVEMQ_VERSION, Client, Context, Dispatch, Event, Exception, Linked, Login, Progress, Verdict, Wire,
-    authenticate,
+    ACTIVEMQ_VERSION, Client, Context, Dispatch, Event, Exception, Linked, Login, Progress,
+    Verdict, Wire, authenticate,
 };
 
 use super::links::{Link, Role};
@@ -33,27 +33,47 @@ impl ActiveMq {
         }
     }
 
-    fn handle(&mut self, request: Request, socket: &mut Socket, client: &mut Client, context: &mut Context) {
+    fn handle(
+        &mut self,
+        request: Request,
+        socket: &mut Socket,
+        client: &mut Client,
+        context: &mut Context,
+    ) {
         client.begin_request(true);
         match request {
             Request::SkippedLogin => warn_of_skipped_login(context.queues),
             Request::Login(login) => {
                 let (user, password) = login.unzip();
-                let result =
-                    authenticate(client, context.queues, user.as_deref(), &password.unwrap_or_default());
+                let result = authenticate(
+                    client,
+                    context.queues,
+                    user.as_deref(),
+                    &password.unwrap_or_default(),
+                );
                 self.user = user.unwrap_or_default();
-                self.endpoint.answer_login(context.now, result.is_ok(), socket);
+                self.endpoint
+                    .answer_login(context.now, result.is_ok(), socket);
             }
             Request::Open(open) => self.open(open, socket, client, context),
-            Request::Attach(id, mut attach) => match self.attach(id, &mut attach, client, context) {
-                Ok(()) => self.answer(Reply::Attach(id, attach), Ok(()), client, context),
-                Err(error) => self.endpoint.detach(id, Some(&error), socket),
-            },
-            Request::Message { link, id, transaction, payload } => {
+            Request::Attach(id, mut attach) => {
+                match self.attach(id, &mut attach, client, context) {
+                    Ok(()) => self.answer(Reply::Attach(id, attach), Ok(()), client, context),
+                    Err(error) => self.endpoint.detach(id, Some(&error), socket),
+                }
+            }
+            Request::Message {
+                link,
+                id,
+                transaction,
+                payload,
+            } => {
                 self.transfer(link, id, transaction, payload, client, context);
             }
             Request::Credit(id) => self.pass_credit(id, client, context),
-            Request::Settled(id, sequences, state) => self.settle(id, &sequences, state, client, context),
+            Request::Settled(id, sequences, state) => {
+                self.settle(id, &sequences, state, client, context)
+            }
             Request::Detach { link, is_closed } => {
                 let result = self.detach(link, is_closed, client, context);
                 self.answer(Reply::Detach(link), result, client, context);
@@ -65,11 +85,24 @@ impl ActiveMq {
         }
     }
 
-    fn open(&mut self, open: Open, socket: &mut Socket, client: &mut Client, context: &mut Context) {
-        let client_id =
-            if open.container_id.is_empty() { context.queues.new_jms_id() } else { open.container_id };
-        let login =
-            Login { protocol: "AMQP 1-0", client_id, user: std::mem::take(&mut self.user), token: None };
+    fn open(
+        &mut self,
+        open: Open,
+        socket: &mut Socket,
+        client: &mut Client,
+        context: &mut Context,
+    ) {
+        let client_id = if open.container_id.is_empty() {
+            context.queues.new_jms_id()
+        } else {
+            open.container_id
+        };
+        let login = Login {
+            protocol: "AMQP 1-0",
+            client_id,
+            user: std::mem::take(&mut self.user),
+            token: None,
+        };
         if let Err(tabmq_jms::Error { exception, text }) = client.connect(login, context) {
             let error = match exception {
                 Exception::InvalidClientId => Condition::INVALID_FIELD
@@ -86,12 +119,22 @@ impl ActiveMq {
             ("queue-prefix", "queue://"),
             ("topic-prefix", "topic://"),
         ];
-        let properties = properties.iter().map(|(name, text)| (Value::symbol(name), Value::string(text)));
-        self.endpoint.open(&["ANONYMOUS-RELAY", "DELAYED_DELIVERY"], properties.collect(), socket);
+        let properties = properties
+            .iter()
+            .map(|(name, text)| (Value::symbol(name), Value::string(text)));
+        self.endpoint.open(
+            &["ANONYMOUS-RELAY", "DELAYED_DELIVERY"],
+            properties.collect(),
+            socket,
+        );
     }
 
     fn pass_credit(&self, id: LinkId, client: &mut Client, context: &mut Context) {
-        if let Some(Link { role: Role::Consumer(consumer), .. }) = self.links.get(&id) {
+        if let Some(Link {
+            role: Role::Consumer(consumer),
+            ..
+        }) = self.links.get(&id)
+        {
             client.set_credit(
                 consumer.number,
                 self.endpoint.credit(id),
@@ -106,8 +149,14 @@ impl ActiveMq {
             if was_sent {
                 // No injected fault hits an ack in a group, and only a transaction can refuse it.
                 context.queues.atomically(|queues| {
-                    let context = &mut Context { queues, now: context.now, broker: context.broker };
-                    client.settle(number, sequence..=sequence, Verdict::Ack, None, context).ok();
+                    let context = &mut Context {
+                        queues,
+                        now: context.now,
+                        broker: context.broker,
+                    };
+                    client
+                        .settle(number, sequence..=sequence, Verdict::Ack, None, context)
+                        .ok();
                 });
             } else if let Some(&id) = self.consumers.get(&number) {
                 client.set_credit(number, 0, false, context);
@@ -118,9 +167,22 @@ impl ActiveMq {
     }
 
     fn dispatch(&mut self, dispatch: Dispatch, socket: &mut Socket) {
-        let Dispatch { consumer: number, sequence, message, .. } = dispatch;
-        let Some(&id) = self.consumers.get(&number) else { return };
-        let Some(Link { role: Role::Consumer(consumer), .. }) = self.links.get(&id) else { return };
+        let Dispatch {
+            consumer: number,
+            sequence,
+            message,
+            ..
+        } = dispatch;
+        let Some(&id) = self.consumers.get(&number) else {
+            return;
+        };
+        let Some(Link {
+            role: Role::Consumer(consumer),
+            ..
+        }) = self.links.get(&id)
+        else {
+            return;
+        };
         let token = (!consumer.is_presettled).then_some(sequence);
         let was_sent = self.endpoint.send(id, token, message.body, socket);
         if token.is_none() || !was_sent {
@@ -132,10 +194,15 @@ impl ActiveMq {
         match (reply, result) {
             (Reply::Attach(id, attach), _) => {
                 // A commit must get through while publishers are blocked, since its acks make room.
-                let is_coordinator = attach.target.as_ref().is_some_and(|target| target.is_coordinator());
+                let is_coordinator = attach
+                    .target
+                    .as_ref()
+                    .is_some_and(|target| target.is_coordinator());
                 self.endpoint.accept(id, *attach, is_coordinator, socket);
             }
-            (Reply::Transfer(link, Some(id), state), Ok(())) => self.endpoint.settle(link, id, state, socket),
+            (Reply::Transfer(link, Some(id), state), Ok(())) => {
+                self.endpoint.settle(link, id, state, socket)
+            }
             (Reply::Transfer(link, Some(id), _), Err(error)) => {
                 self.endpoint.settle(link, id, rejection(error), socket);
             }
@@ -147,7 +214,8 @@ impl ActiveMq {
             }
             (Reply::Transfer(..), _) => {}
             (Reply::Detach(id), result) => {
-                self.endpoint.detach(id, result.err().map(Error::from).as_ref(), socket)
+                self.endpoint
+                    .detach(id, result.err().map(Error::from).as_ref(), socket)
             }
             (Reply::Close, _) => self.endpoint.close(None, socket),
         }
@@ -156,7 +224,12 @@ impl ActiveMq {
 
 impl Wire for ActiveMq {
     /// While publishers are blocked, it reads on and withholds their credit, since acks share the socket.
-    fn read(&mut self, socket: &mut Socket, client: &mut Client, context: &mut Context) -> Progress {
+    fn read(
+        &mut self,
+        socket: &mut Socket,
+        client: &mut Client,
+        context: &mut Context,
+    ) -> Progress {
         client.use_links(outbound::encode);
         if socket.is_blocked {
             self.blocked_bytes.get_or_insert(0);
@@ -168,7 +241,10 @@ impl Wire for ActiveMq {
             return Progress::Handled;
         }
         let mut next = self.endpoint.pop_request();
-        if next.is_none() && !socket.input.is_empty() && self.blocked_bytes > Some(BLOCKED_BYTES_MAX) {
+        if next.is_none()
+            && !socket.input.is_empty()
+            && self.blocked_bytes > Some(BLOCKED_BYTES_MAX)
+        {
             return Progress::Blocked;
         }
         if next.is_none() && !self.endpoint.read(context.now, socket) {
@@ -199,7 +275,10 @@ impl Wire for ActiveMq {
                 }
             }
             Event::Closed(reason) => {
-                self.endpoint.close(Some(&Condition::new("connection:forced").because(reason)), socket);
+                self.endpoint.close(
+                    Some(&Condition::new("connection:forced").because(reason)),
+                    socket,
+                );
             }
         }
     }
@@ -224,9 +303,15 @@ impl From<tabmq_jms::Error> for Error {
 /// For most refusals of a message ActiveMQ has the condition `failed`, without a prefix.
 fn rejection(error: tabmq_jms::Error) -> Value {
     let error = Error::from(error);
-    let mut fields = Fields::of(error.to_value()).ok().flatten().unwrap_or(Fields::new(code::ERROR));
+    let mut fields = Fields::of(error.to_value())
+        .ok()
+        .flatten()
+        .unwrap_or(Fields::new(code::ERROR));
     if error.condition == INTERNAL_ERROR {
-        fields.set(field::error::CONDITION, Value::Symbol(Bytes::from_static(b"failed")));
+        fields.set(
+            field::error::CONDITION,
+            Value::Symbol(Bytes::from_static(b"failed")),
+        );
     }
     Value::composite(code::REJECTED, vec![fields.into_value()])
 }

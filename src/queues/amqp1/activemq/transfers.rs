@@ -24,24 +24,35 @@ impl ActiveMq {
         client: &mut Client,
         context: &mut Context,
     ) {
-        let Some(Link { role, .. }) = self.links.get_mut(&link) else { return };
+        let Some(Link { role, .. }) = self.links.get_mut(&link) else {
+            return;
+        };
         if let (Role::Producer(_), Some(bytes)) = (&role, &mut self.blocked_bytes) {
             *bytes += payload.len();
         }
         client.begin_request(id.is_some());
-        let result = Sections::read(payload).map_err(malformed).and_then(|sections| match role {
-            Role::Producer(to) => send(to.clone(), &sections, transaction.as_ref(), client, context),
-            Role::Coordinator(open) => {
-                coordinate(&sections, open, &mut self.last_transaction, client, context)
-            }
-            Role::Consumer(_) => Err(Error::new("A receiver can't send")),
-        });
+        let result = Sections::read(payload)
+            .map_err(malformed)
+            .and_then(|sections| match role {
+                Role::Producer(to) => {
+                    send(to.clone(), &sections, transaction.as_ref(), client, context)
+                }
+                Role::Coordinator(open) => {
+                    coordinate(&sections, open, &mut self.last_transaction, client, context)
+                }
+                Role::Consumer(_) => Err(Error::new("A receiver can't send")),
+            });
         // Qpid JMS commits without waiting for the outcomes of a transaction's sends.
         if let (Err(error), Some(name)) = (&result, &transaction) {
             client.fail_transaction(name, error);
         }
         let state = result.clone().unwrap_or_default();
-        self.answer(Reply::Transfer(link, id, state), result.map(drop), client, context);
+        self.answer(
+            Reply::Transfer(link, id, state),
+            result.map(drop),
+            client,
+            context,
+        );
     }
 
     pub(super) fn settle(
@@ -52,12 +63,24 @@ impl ActiveMq {
         client: &mut Client,
         context: &mut Context,
     ) {
-        let Some(Link { role: Role::Consumer(consumer), .. }) = self.links.get(&id) else { return };
+        let Some(Link {
+            role: Role::Consumer(consumer),
+            ..
+        }) = self.links.get(&id)
+        else {
+            return;
+        };
         let (number, transaction) = (consumer.number, state.transaction.as_deref());
-        let verdict = match state.outcome.unwrap_or_else(|| consumer.default_outcome.clone()) {
+        let verdict = match state
+            .outcome
+            .unwrap_or_else(|| consumer.default_outcome.clone())
+        {
             Outcome::Accepted => Verdict::Ack,
             Outcome::Rejected(cause) => Verdict::Reject(cause.map(Bytes::from)),
-            Outcome::Modified { is_undeliverable: true, .. } => Verdict::Reject(None),
+            Outcome::Modified {
+                is_undeliverable: true,
+                ..
+            } => Verdict::Reject(None),
             Outcome::Modified { has_failed, .. } => {
                 return client.release(number, sequences, has_failed, context);
             }
@@ -66,7 +89,13 @@ impl ActiveMq {
         for run in sequences.chunk_by(|one, next| one + 1 == *next) {
             // Its transaction has ended, or can only be rolled back.
             if client
-                .settle(number, run[0]..=run[run.len() - 1], verdict.clone(), transaction, context)
+                .settle(
+                    number,
+                    run[0]..=run[run.len() - 1],
+                    verdict.clone(),
+                    transaction,
+                    context,
+                )
                 .is_err()
             {
                 client.release(number, run, true, context);
@@ -84,24 +113,43 @@ fn send(
     context: &mut Context,
 ) -> Result<Value, Error> {
     // Each name in a list takes many times its bytes.
-    let is_long =
-        |index| sections.properties.get(index).as_text().is_some_and(|it| it.len() > PROPERTY_BYTES_MAX);
+    let is_long = |index| {
+        sections
+            .properties
+            .get(index)
+            .as_text()
+            .is_some_and(|it| it.len() > PROPERTY_BYTES_MAX)
+    };
     if is_long(property::TO) || is_long(property::REPLY_TO) {
-        return Err(Error::new(format!("An address has at most {PROPERTY_BYTES_MAX} bytes")));
+        return Err(Error::new(format!(
+            "An address has at most {PROPERTY_BYTES_MAX} bytes"
+        )));
     }
     let to = to.or_else(|| Some(parse_address(sections.properties.get(property::TO).as_str()?).0));
-    let to = to.ok_or_else(|| Error::new("Missing to field for message sent to an anonymous producer"))?;
+    let to =
+        to.ok_or_else(|| Error::new("Missing to field for message sent to an anonymous producer"))?;
     let (mut message, cuts) = inbound::read(sections, context.queues.date().as_timestamp())?;
     if message.id.is_empty() {
         message.id = context.queues.new_jms_id().into();
     }
-    let sending = Sending { to, bytes: sections.payload.len() + message.body.len(), message, producer: None };
+    let sending = Sending {
+        to,
+        bytes: sections.payload.len() + message.body.len(),
+        message,
+        producer: None,
+    };
     let complete = |message: &mut _| inbound::complete(message, sections, &cuts);
-    client.send_with(sending, transaction.map(|name| &name[..]), &complete, context)?;
+    client.send_with(
+        sending,
+        transaction.map(|name| &name[..]),
+        &complete,
+        context,
+    )?;
     Ok(match transaction {
-        Some(name) => {
-            Value::composite(code::TRANSACTIONAL_STATE, vec![Value::Binary(name.clone()), accepted()])
-        }
+        Some(name) => Value::composite(
+            code::TRANSACTIONAL_STATE,
+            vec![Value::Binary(name.clone()), accepted()],
+        ),
         None => accepted(),
     })
 }
@@ -131,10 +179,14 @@ fn coordinate(
                 discharge.flag(discharge::FAIL).map_err(malformed)?,
             );
             let at = open.iter().position(|it| it == name);
-            open.swap_remove(at.ok_or_else(|| Error::new("This link has no transaction with that id"))?);
+            open.swap_remove(
+                at.ok_or_else(|| Error::new("This link has no transaction with that id"))?,
+            );
             client.discharge(name, !fails, context)?;
             Ok(accepted())
         }
-        _ => Err(Error::new("The coordinator takes only declare and discharge")),
+        _ => Err(Error::new(
+            "The coordinator takes only declare and discharge",
+        )),
     }
 }

@@ -15,17 +15,34 @@ use crate::types::{Fields, Value, code};
 impl Endpoint {
     /// After a refusal, the socket stays until the client closes it or the time is up.
     pub fn answer_login(&mut self, now: Instant, is_accepted: bool, socket: &mut Socket) {
-        write(socket, 0, code::SASL_OUTCOME, vec![Value::Ubyte((!is_accepted).into())]);
-        if is_accepted { self.phase = Phase::Header } else { socket.drain(now) }
+        write(
+            socket,
+            0,
+            code::SASL_OUTCOME,
+            vec![Value::Ubyte((!is_accepted).into())],
+        );
+        if is_accepted {
+            self.phase = Phase::Header
+        } else {
+            socket.drain(now)
+        }
     }
 
-    pub fn open(&mut self, capabilities: &[&str], properties: Vec<(Value, Value)>, socket: &mut Socket) {
+    pub fn open(
+        &mut self,
+        capabilities: &[&str],
+        properties: Vec<(Value, Value)>,
+        socket: &mut Socket,
+    ) {
         let mut open = vec![Value::Null; open::PROPERTIES + 1];
         open[open::CONTAINER_ID] = Value::string("tabmq");
         open[open::MAX_FRAME_SIZE] = Value::Uint(FRAME_BYTES_MAX);
         open[open::CHANNEL_MAX] = Value::Ushort(self.offer.channel_max);
-        open[open::IDLE_TIME_OUT] =
-            if self.offer.is_in_process { Value::Null } else { Value::Uint(IDLE_TIMEOUT_MS) };
+        open[open::IDLE_TIME_OUT] = if self.offer.is_in_process {
+            Value::Null
+        } else {
+            Value::Uint(IDLE_TIMEOUT_MS)
+        };
         open[open::OFFERED_CAPABILITIES] = Value::symbols(capabilities);
         open[open::PROPERTIES] = Value::Map(properties);
         write(socket, 0, code::OPEN, open);
@@ -38,7 +55,11 @@ impl Endpoint {
         if socket.input.len() < HEADER.len() {
             return false;
         }
-        let expected = if self.phase == Phase::SaslHeader { SASL_HEADER } else { HEADER };
+        let expected = if self.phase == Phase::SaslHeader {
+            SASL_HEADER
+        } else {
+            HEADER
+        };
         socket.output.extend_from_slice(&expected);
         let header = socket.take(expected.len());
         if header != expected[..] {
@@ -47,7 +68,12 @@ impl Endpoint {
                 self.requests.push_back(Request::SkippedLogin);
             }
         } else if self.phase == Phase::SaslHeader {
-            write(socket, 0, code::SASL_MECHANISMS, vec![Value::symbols(&["PLAIN", "ANONYMOUS"])]);
+            write(
+                socket,
+                0,
+                code::SASL_MECHANISMS,
+                vec![Value::symbols(&["PLAIN", "ANONYMOUS"])],
+            );
             self.phase = Phase::Login;
         } else {
             self.phase = Phase::Opening;
@@ -58,7 +84,11 @@ impl Endpoint {
     pub(super) fn read_login(&mut self, now: Instant, init: &Fields, socket: &mut Socket) {
         let login = match init.get(sasl_init::MECHANISM).as_str() {
             Some("ANONYMOUS") => Some(None),
-            Some("PLAIN") => init.binary(sasl_init::INITIAL_RESPONSE).ok().and_then(read_plain).map(Some),
+            Some("PLAIN") => init
+                .binary(sasl_init::INITIAL_RESPONSE)
+                .ok()
+                .and_then(read_plain)
+                .map(Some),
             _ => None,
         };
         match login {
@@ -74,13 +104,20 @@ impl Endpoint {
             return Err(Condition::INVALID_FIELD.because(text));
         }
         let beat_after = open.number(open::IDLE_TIME_OUT)?.unwrap_or(0).div_ceil(2);
-        let silence_max = if self.offer.is_in_process { 0 } else { 2 * IDLE_TIMEOUT_MS };
+        let silence_max = if self.offer.is_in_process {
+            0
+        } else {
+            2 * IDLE_TIMEOUT_MS
+        };
         socket.set_heartbeats(
             Duration::from_millis(beat_after.into()),
             Duration::from_millis(silence_max.into()),
         );
         self.requests.push_back(Request::Open(Open {
-            container_id: open.text(open::CONTAINER_ID)?.unwrap_or_default().to_owned(),
+            container_id: open
+                .text(open::CONTAINER_ID)?
+                .unwrap_or_default()
+                .to_owned(),
             hostname: open.text(open::HOSTNAME)?.map(str::to_owned),
             properties: open.take(open::PROPERTIES),
         }));
@@ -97,9 +134,10 @@ pub fn warn_of_skipped_login(queues: &mut Queues) {
 /// RFC 4616. Nobody may act as another user.
 fn read_plain(response: &Bytes) -> Option<(String, Bytes)> {
     match response.splitn(4, |byte| *byte == 0).collect::<Vec<_>>()[..] {
-        [identity, user, password] if identity.is_empty() || identity == user => {
-            Some((std::str::from_utf8(user).ok()?.to_owned(), response.slice_ref(password)))
-        }
+        [identity, user, password] if identity.is_empty() || identity == user => Some((
+            std::str::from_utf8(user).ok()?.to_owned(),
+            response.slice_ref(password),
+        )),
         _ => None,
     }
 }

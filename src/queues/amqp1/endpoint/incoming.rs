@@ -29,11 +29,22 @@ pub struct Accepted {
 impl Endpoint {
     /// Settles a client's message with this state. It works until the server's detach.
     pub fn settle(&mut self, link: LinkId, id: u32, state: Value, socket: &mut Socket) {
-        let Some(channel) = self.links.get(&link).filter(|it| !it.is_detached).map(|it| it.channel) else {
+        let Some(channel) = self
+            .links
+            .get(&link)
+            .filter(|it| !it.is_detached)
+            .map(|it| it.channel)
+        else {
             return;
         };
         let disposition = |first, state| {
-            vec![Value::Bool(true), Value::Uint(first), Value::Uint(id), Value::Bool(true), state]
+            vec![
+                Value::Bool(true),
+                Value::Uint(first),
+                Value::Uint(id),
+                Value::Bool(true),
+                state,
+            ]
         };
         if state != accepted() {
             return write(socket, channel, code::DISPOSITION, disposition(id, state));
@@ -47,8 +58,20 @@ impl Endpoint {
         });
         let (first, start) = grown.map_or((id, output.len()), |it| (it.first, it.start));
         output.truncate(start);
-        frame::write(output, channel, code::DISPOSITION, disposition(first, state), &[]);
-        self.accepted = Some(Accepted { channel, first, last: id, start, frame: output[start..].to_vec() });
+        frame::write(
+            output,
+            channel,
+            code::DISPOSITION,
+            disposition(first, state),
+            &[],
+        );
+        self.accepted = Some(Accepted {
+            channel,
+            first,
+            last: id,
+            start,
+            frame: output[start..].to_vec(),
+        });
     }
 
     /// Gives the credit that was withheld while `Socket::is_blocked`.
@@ -60,11 +83,15 @@ impl Endpoint {
 
     /// True if a client's sender has no credit left.
     pub fn is_starved(&self) -> bool {
-        self.links.values().any(|link| !link.is_outgoing && link.is_live() && link.credit == 0)
+        self.links
+            .values()
+            .any(|link| !link.is_outgoing && link.is_live() && link.credit == 0)
     }
 
     pub(super) fn renew(&mut self, id: LinkId, socket: &mut Socket) {
-        let Some((link, session)) = self.link_and_session(id) else { return };
+        let Some((link, session)) = self.link_and_session(id) else {
+            return;
+        };
         let may_send = link.is_never_blocked || !socket.is_blocked;
         if !link.is_outgoing && link.is_live() && link.credit <= CREDIT / 2 && may_send {
             link.credit = CREDIT;
@@ -86,7 +113,11 @@ impl Endpoint {
         }
         let id = self.link_of(channel, fields.required(transfer::HANDLE)?)?;
         // The client sends on until it has read the server's detach.
-        if self.links.get(&id).is_some_and(|link| !link.is_detached && link.is_closed_by_client.is_none()) {
+        if self
+            .links
+            .get(&id)
+            .is_some_and(|link| !link.is_detached && link.is_closed_by_client.is_none())
+        {
             match self.join(id, fields, payload) {
                 Ok(()) => self.renew(id, socket),
                 Err(error) => self.fail(id, &error, socket),
@@ -96,13 +127,23 @@ impl Endpoint {
     }
 
     fn join(&mut self, id: LinkId, mut fields: Fields, payload: Bytes) -> Result<(), Error> {
-        let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
-        let (has_more, is_aborted) = (fields.flag(transfer::MORE)?, fields.flag(transfer::ABORTED)?);
+        let Some(link) = self.links.get_mut(&id) else {
+            return Ok(());
+        };
+        let (has_more, is_aborted) = (
+            fields.flag(transfer::MORE)?,
+            fields.flag(transfer::ABORTED)?,
+        );
         if fields.flag(transfer::RESUME)? {
             return Err(no_recovery());
         }
-        if fields.number(transfer::MESSAGE_FORMAT)?.is_some_and(|format| format != 0) {
-            return Err(Condition::NOT_IMPLEMENTED.because("only the message format 0 is supported"));
+        if fields
+            .number(transfer::MESSAGE_FORMAT)?
+            .is_some_and(|format| format != 0)
+        {
+            return Err(
+                Condition::NOT_IMPLEMENTED.because("only the message format 0 is supported")
+            );
         }
         let mut message = match link.partial.take() {
             Some(partial) => partial,
@@ -117,12 +158,22 @@ impl Endpoint {
             },
         };
         self.partial_bytes -= message.bytes.len();
-        if fields.number(transfer::DELIVERY_ID)?.is_some_and(|id| id != message.id) {
-            return Err(Condition::ILLEGAL_STATE.because("a delivery began before the last one had ended"));
+        if fields
+            .number(transfer::DELIVERY_ID)?
+            .is_some_and(|id| id != message.id)
+        {
+            return Err(
+                Condition::ILLEGAL_STATE.because("a delivery began before the last one had ended")
+            );
         }
         message.is_settled |= fields.flag(transfer::SETTLED)?;
-        message.transaction = State::of(fields.take(transfer::STATE))?.transaction.or(message.transaction);
-        let (size, most) = (message.bytes.len() + payload.len(), self.offer.message_bytes_max);
+        message.transaction = State::of(fields.take(transfer::STATE))?
+            .transaction
+            .or(message.transaction);
+        let (size, most) = (
+            message.bytes.len() + payload.len(),
+            self.offer.message_bytes_max,
+        );
         if size > most {
             let text = format!("message size exceeds the maximum of {most} bytes");
             return Err(Condition::MESSAGE_SIZE_EXCEEDED.because(text));
@@ -140,10 +191,24 @@ impl Endpoint {
         link.delivery_count = link.delivery_count.wrapping_add(1);
         link.credit = link.credit.saturating_sub(1);
         if !is_aborted {
-            let Partial { id: delivery, is_settled, transaction, bytes } = message;
-            let payload = if bytes.is_empty() { payload } else { [&bytes[..], &payload].concat().into() };
+            let Partial {
+                id: delivery,
+                is_settled,
+                transaction,
+                bytes,
+            } = message;
+            let payload = if bytes.is_empty() {
+                payload
+            } else {
+                [&bytes[..], &payload].concat().into()
+            };
             let delivery = (!is_settled).then_some(delivery);
-            self.requests.push_back(Request::Message { link: id, id: delivery, transaction, payload });
+            self.requests.push_back(Request::Message {
+                link: id,
+                id: delivery,
+                transaction,
+                payload,
+            });
         }
         Ok(())
     }

@@ -12,8 +12,16 @@ const SETTLED: u32 = 1;
 
 impl Endpoint {
     /// Answers an attach, and gives a client's sender its credit. `is_never_blocked`: also while publishers are blocked.
-    pub fn accept(&mut self, id: LinkId, attach: Attach, is_never_blocked: bool, socket: &mut Socket) {
-        let Some(link) = self.links.get_mut(&id).filter(|link| !link.is_attached) else { return };
+    pub fn accept(
+        &mut self,
+        id: LinkId,
+        attach: Attach,
+        is_never_blocked: bool,
+        socket: &mut Socket,
+    ) {
+        let Some(link) = self.links.get_mut(&id).filter(|link| !link.is_attached) else {
+            return;
+        };
         link.is_never_blocked = is_never_blocked;
         write_attach(link, Some(attach), self.offer.message_bytes_max, socket);
         if link.is_outgoing {
@@ -26,7 +34,9 @@ impl Endpoint {
 
     /// Refuses an attach, ends a link, or answers a `Request::Detach`. Its unsettled messages are forgotten.
     pub fn detach(&mut self, id: LinkId, error: Option<&Error>, socket: &mut Socket) {
-        let Some(link) = self.links.get_mut(&id).filter(|link| !link.is_detached) else { return };
+        let Some(link) = self.links.get_mut(&id).filter(|link| !link.is_detached) else {
+            return;
+        };
         if !link.is_attached {
             write_attach(link, None, self.offer.message_bytes_max, socket);
         }
@@ -65,22 +75,42 @@ impl Endpoint {
     /// Ends a link because of its client's mistake.
     pub fn fail(&mut self, link: LinkId, error: &Error, socket: &mut Socket) {
         self.detach(link, Some(error), socket);
-        self.requests.push_back(Request::Detach { link, is_closed: false });
+        self.requests.push_back(Request::Detach {
+            link,
+            is_closed: false,
+        });
     }
 
-    pub(super) fn begin(&mut self, channel: u16, begin: &Fields, socket: &mut Socket) -> Result<(), Error> {
+    pub(super) fn begin(
+        &mut self,
+        channel: u16,
+        begin: &Fields,
+        socket: &mut Socket,
+    ) -> Result<(), Error> {
         if channel > self.offer.channel_max {
-            let text = format!("channel {channel} exceeds the maximum of {}", self.offer.channel_max);
+            let text = format!(
+                "channel {channel} exceeds the maximum of {}",
+                self.offer.channel_max
+            );
             return Err(Condition::FRAMING_ERROR.because(text));
         }
         if self.sessions.contains_key(&channel) {
-            return Err(Condition::ILLEGAL_STATE.because(format!("channel {channel} has a session")));
+            return Err(
+                Condition::ILLEGAL_STATE.because(format!("channel {channel} has a session"))
+            );
         }
-        let (next_incoming, window) =
-            (begin.required(begin::NEXT_OUTGOING_ID)?, begin.required(begin::INCOMING_WINDOW)?);
+        let (next_incoming, window) = (
+            begin.required(begin::NEXT_OUTGOING_ID)?,
+            begin.required(begin::INCOMING_WINDOW)?,
+        );
         // Ids that a client names are counted back from the next one, which must not pass zero.
-        let session =
-            Session { channel, next_incoming, window, next_delivery: 1 << 32, ..Session::default() };
+        let session = Session {
+            channel,
+            next_incoming,
+            window,
+            next_delivery: 1 << 32,
+            ..Session::default()
+        };
         self.sessions.insert(channel, session);
         let mut fields = vec![Value::Ushort(channel)];
         fields.extend([0, WINDOW, WINDOW, self.offer.handle_max].map(Value::Uint));
@@ -89,12 +119,20 @@ impl Endpoint {
     }
 
     pub(super) fn end(&mut self, channel: u16) -> Result<(), Error> {
-        let session = self.sessions.remove(&channel).ok_or_else(|| no_session(channel))?;
+        let session = self
+            .sessions
+            .remove(&channel)
+            .ok_or_else(|| no_session(channel))?;
         for &id in session.handles.values() {
-            let Some(link) = self.links.remove(&id) else { continue };
+            let Some(link) = self.links.remove(&id) else {
+                continue;
+            };
             self.partial_bytes -= link.partial.map_or(0, |partial| partial.bytes.len());
             if !link.is_detached && link.is_closed_by_client.is_none() {
-                self.requests.push_back(Request::Detach { link: id, is_closed: false });
+                self.requests.push_back(Request::Detach {
+                    link: id,
+                    is_closed: false,
+                });
             }
         }
         Ok(())
@@ -109,15 +147,23 @@ impl Endpoint {
         let handle = fields.required(attach::HANDLE)?;
         // A client may use a handle again without waiting for the answer to its detach.
         if let Ok(old) = self.link_of(channel, handle) {
-            if self.links.get(&old).is_some_and(|link| link.is_closed_by_client.is_none()) {
+            if self
+                .links
+                .get(&old)
+                .is_some_and(|link| link.is_closed_by_client.is_none())
+            {
                 return Err(Condition::HANDLE_IN_USE.because(format!("handle {handle} has a link")));
             }
             self.detach(old, None, socket);
         }
-        if handle > self.offer.handle_max || self.links.len() >= LINKS_MAX || self.last_link == u32::MAX {
+        if handle > self.offer.handle_max
+            || self.links.len() >= LINKS_MAX
+            || self.last_link == u32::MAX
+        {
             let most = self.offer.handle_max;
-            let text =
-                format!("a session has handles up to {most}, and a connection at most {LINKS_MAX} links");
+            let text = format!(
+                "a session has handles up to {most}, and a connection at most {LINKS_MAX} links"
+            );
             return Err(Condition::RESOURCE_LIMIT_EXCEEDED.because(text));
         }
         let attach = Attach {
@@ -143,7 +189,10 @@ impl Endpoint {
             } else {
                 fields.number(attach::INITIAL_DELIVERY_COUNT)?.unwrap_or(0)
             },
-            message_bytes_max: fields.get(attach::MAX_MESSAGE_SIZE).as_integer().unwrap_or(0) as u64,
+            message_bytes_max: fields
+                .get(attach::MAX_MESSAGE_SIZE)
+                .as_integer()
+                .unwrap_or(0) as u64,
             ..Link::default()
         };
         self.last_link += 1;
@@ -151,7 +200,8 @@ impl Endpoint {
         self.session(channel)?.handles.insert(handle, id);
         self.links.insert(id, link);
         if fields.get(attach::UNSETTLED).entries().is_empty() {
-            self.requests.push_back(Request::Attach(id, Box::new(attach)));
+            self.requests
+                .push_back(Request::Attach(id, Box::new(attach)));
         } else {
             self.detach(id, Some(&no_recovery()), socket);
         }
@@ -159,23 +209,37 @@ impl Endpoint {
     }
 
     pub(super) fn read_detach(&mut self, channel: u16, fields: &Fields) -> Result<(), Error> {
-        let (id, is_closed) =
-            (self.link_of(channel, fields.required(detach::HANDLE)?)?, fields.flag(detach::CLOSED)?);
-        if let Some(link) = self.links.get_mut(&id).filter(|link| link.is_closed_by_client.is_none()) {
+        let (id, is_closed) = (
+            self.link_of(channel, fields.required(detach::HANDLE)?)?,
+            fields.flag(detach::CLOSED)?,
+        );
+        if let Some(link) = self
+            .links
+            .get_mut(&id)
+            .filter(|link| link.is_closed_by_client.is_none())
+        {
             link.is_closed_by_client = Some(is_closed);
-            self.requests.extend((!link.is_detached).then_some(Request::Detach { link: id, is_closed }));
+            self.requests
+                .extend((!link.is_detached).then_some(Request::Detach {
+                    link: id,
+                    is_closed,
+                }));
             self.stop(id);
         }
         Ok(())
     }
 
     pub(super) fn session(&mut self, channel: u16) -> Result<&mut Session, Error> {
-        self.sessions.get_mut(&channel).ok_or_else(|| no_session(channel))
+        self.sessions
+            .get_mut(&channel)
+            .ok_or_else(|| no_session(channel))
     }
 
     pub(super) fn link_of(&mut self, channel: u16, handle: u32) -> Result<LinkId, Error> {
         let id = self.session(channel)?.handles.get(&handle).copied();
-        id.ok_or_else(|| Condition::UNATTACHED_HANDLE.because(format!("handle {handle} has no link")))
+        id.ok_or_else(|| {
+            Condition::UNATTACHED_HANDLE.because(format!("handle {handle} has no link"))
+        })
     }
 
     pub(super) fn link_and_session(&mut self, id: LinkId) -> Option<(&mut Link, &mut Session)> {
@@ -186,7 +250,9 @@ impl Endpoint {
 
     /// Drops a link's messages after either side's detach, and the link after both.
     fn stop(&mut self, id: LinkId) {
-        let Some((link, session)) = self.link_and_session(id) else { return };
+        let Some((link, session)) = self.link_and_session(id) else {
+            return;
+        };
         if std::mem::take(&mut link.unsettled) > 0 {
             session.unsettled.retain(|_, (owner, _)| *owner != id);
         }
@@ -203,12 +269,25 @@ impl Endpoint {
 }
 
 /// Without `attach`, the termini are null, which announces a refusal.
-fn write_attach(link: &mut Link, attach: Option<Attach>, message_bytes_max: usize, socket: &mut Socket) {
+fn write_attach(
+    link: &mut Link,
+    attach: Option<Attach>,
+    message_bytes_max: usize,
+    socket: &mut Socket,
+) {
     let mut fields = vec![Value::Null; attach::PROPERTIES + 1];
     fields[attach::NAME] = Value::String(std::mem::take(&mut link.name).into());
     fields[attach::HANDLE] = Value::Uint(link.handle);
     fields[attach::ROLE] = Value::Bool(!link.is_outgoing);
-    if let Some(Attach { sender_mode, receiver_mode, source, target, answer_properties, .. }) = attach {
+    if let Some(Attach {
+        sender_mode,
+        receiver_mode,
+        source,
+        target,
+        answer_properties,
+        ..
+    }) = attach
+    {
         fields[attach::SND_SETTLE_MODE] = sender_mode;
         fields[attach::RCV_SETTLE_MODE] = receiver_mode;
         [fields[attach::SOURCE], fields[attach::TARGET]] =

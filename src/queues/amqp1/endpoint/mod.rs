@@ -55,7 +55,12 @@ pub enum Request {
     /// Call `accept` or `detach`, now or later.
     Attach(LinkId, Box<Attach>),
     /// A whole message. Call `settle` if it has an id, now or later.
-    Message { link: LinkId, id: Option<u32>, transaction: Option<Bytes>, payload: Bytes },
+    Message {
+        link: LinkId,
+        id: Option<u32>,
+        transaction: Option<Bytes>,
+        payload: Bytes,
+    },
     /// `credit` or `is_draining` may have changed.
     Credit(LinkId),
     /// The client has settled these messages, given by their tokens for `send`. Without an outcome, the source's default applies.
@@ -128,13 +133,24 @@ impl Endpoint {
     /// Closes the socket. The dialect gets no `Detach` for the links that end with it.
     pub fn close(&mut self, error: Option<&Error>, socket: &mut Socket) {
         if self.phase == Phase::Opening {
-            let failed = (Value::symbol("amqp:connection-establishment-failed"), Value::Bool(true));
+            let failed = (
+                Value::symbol("amqp:connection-establishment-failed"),
+                Value::Bool(true),
+            );
             self.open(&[], vec![failed], socket);
         }
         if self.phase == Phase::Open {
-            write(socket, 0, code::CLOSE, Vec::from_iter(error.map(Error::to_value)));
+            write(
+                socket,
+                0,
+                code::CLOSE,
+                Vec::from_iter(error.map(Error::to_value)),
+            );
         }
-        *self = Self { phase: Phase::Closed, ..Self::new(self.offer.clone()) };
+        *self = Self {
+            phase: Phase::Closed,
+            ..Self::new(self.offer.clone())
+        };
         socket.close();
     }
 
@@ -142,7 +158,9 @@ impl Endpoint {
         if matches!(self.phase, Phase::SaslHeader | Phase::Header) {
             return Ok(self.read_header(socket));
         }
-        let Some(length) = frame::measure(&socket.input)? else { return Ok(false) };
+        let Some(length) = frame::measure(&socket.input)? else {
+            return Ok(false);
+        };
         if socket.output.len() > UNSENT_BYTES_MAX {
             let text = format!("the client has left more than {UNSENT_BYTES_MAX} bytes unread");
             return Err(Condition::RESOURCE_LIMIT_EXCEEDED.because(text));
@@ -154,9 +172,14 @@ impl Endpoint {
     }
 
     fn handle(&mut self, now: Instant, frame: Frame, socket: &mut Socket) -> Result<(), Error> {
-        let Frame { channel, performative: fields, payload } = frame;
+        let Frame {
+            channel,
+            performative: fields,
+            payload,
+        } = frame;
         if fields.code != code::CLOSE && self.ending.contains(&channel) {
-            self.ending.retain(|other| *other != channel || fields.code != code::END);
+            self.ending
+                .retain(|other| *other != channel || fields.code != code::END);
             return Ok(());
         }
         match (self.phase, fields.code) {
@@ -180,7 +203,9 @@ impl Endpoint {
                 socket.drain(now);
             }
             (_, code) => {
-                return Err(Condition::ILLEGAL_STATE.because(format!("unexpected performative {code:#x}")));
+                return Err(
+                    Condition::ILLEGAL_STATE.because(format!("unexpected performative {code:#x}"))
+                );
             }
         }
         Ok(())

@@ -17,9 +17,16 @@ const TRANSFER_BYTES_MAX: u32 = 48;
 impl Endpoint {
     /// How many messages the link takes now: none while its session's window is closed.
     pub fn credit(&self, id: LinkId) -> u32 {
-        let link = self.links.get(&id).filter(|link| link.is_outgoing && link.is_live());
-        link.filter(|link| self.sessions.get(&link.channel).is_some_and(|session| session.has_room()))
-            .map_or(0, |link| link.credit)
+        let link = self
+            .links
+            .get(&id)
+            .filter(|link| link.is_outgoing && link.is_live());
+        link.filter(|link| {
+            self.sessions
+                .get(&link.channel)
+                .is_some_and(|session| session.has_room())
+        })
+        .map_or(0, |link| link.credit)
     }
 
     /// True if the client waits for `drained`, which is due when the source has no more messages.
@@ -31,7 +38,9 @@ impl Endpoint {
     pub fn drained(&mut self, id: LinkId, socket: &mut Socket) {
         let is_draining = self.is_draining(id);
         if let Some(link) = self.links.get_mut(&id).filter(|_| is_draining) {
-            link.delivery_count = link.delivery_count.wrapping_add(std::mem::take(&mut link.credit));
+            link.delivery_count = link
+                .delivery_count
+                .wrapping_add(std::mem::take(&mut link.credit));
             link.owes_flow = true;
             self.pay_flow(id, socket);
             self.requests.push_back(Request::Credit(id));
@@ -40,8 +49,16 @@ impl Endpoint {
 
     /// Sends a message, which takes one credit. It is settled, unless it has a token for `Request::Settled`.
     /// False if it was not sent: the link has no credit or has ended, or it ends now because the message is too large for the client.
-    pub fn send(&mut self, id: LinkId, token: Option<u64>, payload: Bytes, socket: &mut Socket) -> bool {
-        let Some((link, session)) = self.link_and_session(id) else { return false };
+    pub fn send(
+        &mut self,
+        id: LinkId,
+        token: Option<u64>,
+        payload: Bytes,
+        socket: &mut Socket,
+    ) -> bool {
+        let Some((link, session)) = self.link_and_session(id) else {
+            return false;
+        };
         if !link.is_outgoing || !link.is_live() || link.credit == 0 {
             return false;
         }
@@ -56,12 +73,22 @@ impl Endpoint {
         link.owes_flow |= link.drains && link.credit == 0;
         link.waiting += 1;
         let (channel, had_room) = (link.channel, session.has_room());
-        session.waiting.push_back(Outgoing { link: id, token, id: None, rest: payload });
+        session.waiting.push_back(Outgoing {
+            link: id,
+            token,
+            id: None,
+            rest: payload,
+        });
         self.write_waiting(channel, had_room, socket);
         true
     }
 
-    pub(super) fn flow(&mut self, channel: u16, flow: &Fields, socket: &mut Socket) -> Result<(), Error> {
+    pub(super) fn flow(
+        &mut self,
+        channel: u16,
+        flow: &Fields,
+        socket: &mut Socket,
+    ) -> Result<(), Error> {
         let session = self.session(channel)?;
         let (had_room, wants_echo) = (session.has_room(), flow.flag(flow::ECHO)?);
         session.window = left_of(
@@ -84,7 +111,9 @@ impl Endpoint {
     }
 
     fn link_flow(&mut self, id: LinkId, flow: &Fields, wants_echo: bool) -> Result<(), Error> {
-        let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
+        let Some(link) = self.links.get_mut(&id) else {
+            return Ok(());
+        };
         link.owes_flow |= wants_echo;
         if !link.is_outgoing {
             // A sender that has given up its credit has counted on.
@@ -98,18 +127,24 @@ impl Endpoint {
         }
         if let Some(credit) = flow.number(flow::LINK_CREDIT)? {
             let credit = credit.saturating_add(mutated(Mutation::PrefetchOffByOne).into());
-            link.credit =
-                left_of(credit, flow.number(flow::DELIVERY_COUNT)?.unwrap_or(0), link.delivery_count);
+            link.credit = left_of(
+                credit,
+                flow.number(flow::DELIVERY_COUNT)?.unwrap_or(0),
+                link.delivery_count,
+            );
         }
         link.drains = flow.flag(flow::DRAIN)?;
         link.owes_flow |= link.drains && link.credit == 0;
-        self.requests.extend(link.is_live().then_some(Request::Credit(id)));
+        self.requests
+            .extend(link.is_live().then_some(Request::Credit(id)));
         Ok(())
     }
 
     /// Writes the flow that a link owes, unless it has to follow the attach or messages.
     pub(super) fn pay_flow(&mut self, id: LinkId, socket: &mut Socket) {
-        let Some((link, session)) = self.link_and_session(id) else { return };
+        let Some((link, session)) = self.link_and_session(id) else {
+            return;
+        };
         if link.is_live() && link.waiting == 0 && std::mem::take(&mut link.owes_flow) {
             session.write_flow(Some(link), socket);
         }
@@ -118,14 +153,18 @@ impl Endpoint {
     /// Writes frames as far as the window allows, and tells the dialect if the session has got or lost its room.
     fn write_waiting(&mut self, channel: u16, had_room: bool, socket: &mut Socket) {
         let part_max = (self.frame_bytes_max - TRANSFER_BYTES_MAX) as usize;
-        let Some(session) = self.sessions.get_mut(&channel) else { return };
+        let Some(session) = self.sessions.get_mut(&channel) else {
+            return;
+        };
         while session.window > 0
             && let Some(message) = session.waiting.front_mut()
             && let Some(link) = self.links.get_mut(&message.link)
         {
             let id = *message.id.get_or_insert_with(|| {
                 if let Some(token) = message.token {
-                    session.unsettled.insert(session.next_delivery, (message.link, token));
+                    session
+                        .unsettled
+                        .insert(session.next_delivery, (message.link, token));
                     link.unsettled += 1;
                 }
                 session.next_delivery += 1;
@@ -141,7 +180,13 @@ impl Endpoint {
                 Value::Bool(message.token.is_none()),
                 Value::Bool(has_more),
             ];
-            frame::write(&mut socket.output, channel, code::TRANSFER, fields, &message.rest[..length]);
+            frame::write(
+                &mut socket.output,
+                channel,
+                code::TRANSFER,
+                fields,
+                &message.rest[..length],
+            );
             message.rest.advance(length);
             session.next_outgoing = session.next_outgoing.wrapping_add(1);
             session.window -= 1;
@@ -156,8 +201,18 @@ impl Endpoint {
             }
         }
         if session.has_room() != had_room {
-            let sends = |id: &&LinkId| self.links.get(*id).is_some_and(|it| it.is_outgoing && it.is_live());
-            self.requests.extend(session.handles.values().filter(sends).map(|id| Request::Credit(*id)));
+            let sends = |id: &&LinkId| {
+                self.links
+                    .get(*id)
+                    .is_some_and(|it| it.is_outgoing && it.is_live())
+            };
+            self.requests.extend(
+                session
+                    .handles
+                    .values()
+                    .filter(sends)
+                    .map(|id| Request::Credit(*id)),
+            );
         }
     }
 
@@ -167,13 +222,20 @@ impl Endpoint {
         mut fields: Fields,
         socket: &mut Socket,
     ) -> Result<(), Error> {
-        let (first, is_settled) = (fields.required(disposition::FIRST)?, fields.flag(disposition::SETTLED)?);
+        let (first, is_settled) = (
+            fields.required(disposition::FIRST)?,
+            fields.flag(disposition::SETTLED)?,
+        );
         let last = fields.number(disposition::LAST)?.unwrap_or(first);
-        let (is_receiver, state) =
-            (fields.flag(disposition::ROLE)?, State::of(fields.get(disposition::STATE).clone())?);
+        let (is_receiver, state) = (
+            fields.flag(disposition::ROLE)?,
+            State::of(fields.get(disposition::STATE).clone())?,
+        );
         let next = self.session(channel)?.next_delivery;
         if last.wrapping_sub(first) > i32::MAX as u32 {
-            return Err(Condition::INVALID_FIELD.because("a disposition's last id is before its first"));
+            return Err(
+                Condition::INVALID_FIELD.because("a disposition's last id is before its first")
+            );
         }
         // The server settles a client's messages first, and keeps no state that is not an outcome.
         if !is_receiver || !is_settled && state.outcome.is_none() {
@@ -183,7 +245,10 @@ impl Endpoint {
         let end = start + u64::from(last.wrapping_sub(first));
         let mut runs: Vec<(LinkId, Vec<u64>)> = Vec::new();
         let unsettled = &mut self.session(channel)?.unsettled;
-        while let Some((&id, &(link, token))) = unsettled.range(start..).next().filter(|(id, _)| **id <= end)
+        while let Some((&id, &(link, token))) = unsettled
+            .range(start..)
+            .next()
+            .filter(|(id, _)| **id <= end)
         {
             unsettled.remove(&id);
             match runs.last_mut() {
@@ -195,12 +260,15 @@ impl Endpoint {
             if let Some(link) = self.links.get_mut(&id) {
                 link.unsettled -= tokens.len() as u32;
             }
-            self.requests.push_back(Request::Settled(id, tokens, state.clone()));
+            self.requests
+                .push_back(Request::Settled(id, tokens, state.clone()));
         }
         if !is_settled {
             fields.set(disposition::ROLE, Value::Bool(false));
             fields.set(disposition::SETTLED, Value::Bool(true));
-            let answer = (0..=disposition::STATE).map(|index| fields.take(index)).collect();
+            let answer = (0..=disposition::STATE)
+                .map(|index| fields.take(index))
+                .collect();
             write(socket, channel, code::DISPOSITION, answer);
         }
         Ok(())

@@ -81,7 +81,9 @@ impl Session {
     }
 
     pub fn write_flow(&self, link: Option<&Link>, socket: &mut Socket) {
-        let mut fields = [self.next_incoming, WINDOW, self.next_outgoing, WINDOW].map(Value::Uint).to_vec();
+        let mut fields = [self.next_incoming, WINDOW, self.next_outgoing, WINDOW]
+            .map(Value::Uint)
+            .to_vec();
         if let Some(link) = link {
             fields.extend([link.handle, link.delivery_count, link.credit].map(Value::Uint));
             fields.extend([Value::Null, Value::Bool(link.drains)]);

@@ -24,25 +24,36 @@ impl Address {
     pub fn parse(text: &str) -> Option<Self> {
         if let Some(queue) = text.strip_prefix("/queues/") {
             let name = decode_name(queue).filter(|name| !name.is_empty())?;
-            return Some(Self::Queue { name, is_created: false });
+            return Some(Self::Queue {
+                name,
+                is_created: false,
+            });
         }
         let path = text.strip_prefix("/exchanges/")?;
         let (exchange, key) = path.split_once('/').unwrap_or((path, ""));
         let name = decode_name(exchange).filter(|name| !matches!(&**name, "" | "amq.default"))?;
-        Some(Self::Exchange { name, key: Some(decode(key)?.into()) })
+        Some(Self::Exchange {
+            name,
+            key: Some(decode(key)?.into()),
+        })
     }
 
     /// The old format, in which only `%2F` is an escape.
     pub fn parse_old(text: &str) -> Option<Self> {
         let unescaped = |text: &str| text.replace("%2F", "/");
-        let queue = |name, is_created| Self::Queue { name: unescaped(name).into(), is_created };
+        let queue = |name, is_created| Self::Queue {
+            name: unescaped(name).into(),
+            is_created,
+        };
         let exchange = |name, key: &str| Self::Exchange {
             name: unescaped(name).into(),
             key: (!key.is_empty()).then(|| unescaped(key).into()),
         };
         Some(match text.splitn(5, '/').collect::<Vec<_>>()[..] {
             _ if text.contains(['\r', '\n']) => return None,
-            [""] | ["", "exchange", "", ..] | ["", _, ""] | ["", "amq", "queue", ""] => return None,
+            [""] | ["", "exchange", "", ..] | ["", _, ""] | ["", "amq", "queue", ""] => {
+                return None;
+            }
             [name] | ["", "queue", name] => queue(name, true),
             ["", "amq", "queue", name] => queue(name, false),
             ["", "queue"] => exchange("", ""),
@@ -56,7 +67,10 @@ impl Address {
     /// The exchange and the routing key.
     pub fn into_route(self) -> (Name, Option<Bytes>) {
         match self {
-            Self::Queue { name, .. } => (Name::default(), Some(Bytes::copy_from_slice(name.as_bytes()))),
+            Self::Queue { name, .. } => (
+                Name::default(),
+                Some(Bytes::copy_from_slice(name.as_bytes())),
+            ),
             Self::Exchange { name, key } => (name, key),
         }
     }
@@ -69,5 +83,8 @@ pub fn decode(step: &str) -> Option<Vec<u8>> {
 
 /// The name of a queue or an exchange, which has no line breaks.
 pub fn decode_name(step: &str) -> Option<Name> {
-    String::from_utf8(decode(step)?).ok().filter(|name| !name.contains(['\r', '\n'])).map(Name::from)
+    String::from_utf8(decode(step)?)
+        .ok()
+        .filter(|name| !name.contains(['\r', '\n']))
+        .map(Name::from)
 }

@@ -21,8 +21,12 @@ use crate::types::{Fields, Value, code};
 const ADDRESS_BYTES_MAX: usize = 2048;
 const TEMPORARY: &str = "temporary-queue";
 const VOLATILE: &str = "rabbitmq:volatile-queue";
-const OUTCOMES: [&str; 4] =
-    ["amqp:accepted:list", "amqp:rejected:list", "amqp:released:list", "amqp:modified:list"];
+const OUTCOMES: [&str; 4] = [
+    "amqp:accepted:list",
+    "amqp:rejected:list",
+    "amqp:released:list",
+    "amqp:modified:list",
+];
 
 /// One attach, on its way to its answer.
 pub struct Attaching<'a> {
@@ -34,10 +38,17 @@ pub struct Attaching<'a> {
 
 /// The queue that must exist for this attach.
 pub fn needed_queue(attach: &Attach) -> Option<Name> {
-    let terminus = if attach.is_receiver { &attach.source } else { &attach.target };
+    let terminus = if attach.is_receiver {
+        &attach.source
+    } else {
+        &attach.target
+    };
     let text = terminus.as_ref()?.address().ok()??;
     match Address::parse(text).or_else(|| Address::parse_old(text))? {
-        Address::Queue { name, is_created: false } => Some(name),
+        Address::Queue {
+            name,
+            is_created: false,
+        } => Some(name),
         _ => None,
     }
 }
@@ -45,14 +56,23 @@ pub fn needed_queue(attach: &Attach) -> Option<Name> {
 impl Attaching<'_> {
     /// Gives the link its role, and turns the attach into its answer.
     pub fn run(mut self, attach: &mut Attach) -> Result<(), Refusal> {
-        let terminus = if attach.is_receiver { attach.source.take() } else { attach.target.take() };
-        let mut terminus = terminus.ok_or_else(|| invalid("the link has no terminus at the server"))?;
+        let terminus = if attach.is_receiver {
+            attach.source.take()
+        } else {
+            attach.target.take()
+        };
+        let mut terminus =
+            terminus.ok_or_else(|| invalid("the link has no terminus at the server"))?;
         if terminus.is_coordinator() {
-            return Err(unsupported("transactions are not supported on RabbitMQ's port"));
+            return Err(unsupported(
+                "transactions are not supported on RabbitMQ's port",
+            ));
         }
         if attach.settles_second() {
             if !attach.is_receiver {
-                return Err(unsupported("the receiver settle mode 'second' is not supported"));
+                return Err(unsupported(
+                    "the receiver settle mode 'second' is not supported",
+                ));
             }
             warn_of_mode_second(self.queues);
         }
@@ -61,7 +81,10 @@ impl Attaching<'_> {
         } else if attach.is_receiver {
             self.source(attach, &mut terminus)?
         } else {
-            Role::Publisher(Publisher::new(self.target(&mut terminus)?, attach.is_presettled))
+            Role::Publisher(Publisher::new(
+                self.target(&mut terminus)?,
+                attach.is_presettled,
+            ))
         };
         let description = LinkDescription {
             channel: attach.channel,
@@ -74,7 +97,11 @@ impl Attaching<'_> {
             is_presettled: attach.sender_mode.as_integer() == Some(1),
         };
         self.queues.describe_link(self.session, description);
-        *if attach.is_receiver { &mut attach.source } else { &mut attach.target } = Some(terminus);
+        *if attach.is_receiver {
+            &mut attach.source
+        } else {
+            &mut attach.target
+        } = Some(terminus);
         Ok(())
     }
 
@@ -94,14 +121,35 @@ impl Attaching<'_> {
             {
                 self.bound_queue(&name, key.unwrap_or_default(), source.is_durable())?
             }
-            _ => return Err(invalid("a source needs the address of a queue, such as /queues/orders").into()),
+            _ => {
+                return Err(invalid(
+                    "a source needs the address of a queue, such as /queues/orders",
+                )
+                .into());
+            }
         };
-        let is_stream = self.queues.queue(self.vhost, &queue).is_some_and(|queue| queue.topic.is_some());
-        let consumer = consume::begin(self.session, &queue, is_stream, (attach, source), self.queues)?;
+        let is_stream = self
+            .queues
+            .queue(self.vhost, &queue)
+            .is_some_and(|queue| queue.topic.is_some());
+        let consumer = consume::begin(
+            self.session,
+            &queue,
+            is_stream,
+            (attach, source),
+            self.queues,
+        )?;
         if is_volatile {
-            *source = dynamic(code::SOURCE, self.queues.queue_of(consumer).unwrap_or(&queue), VOLATILE);
+            *source = dynamic(
+                code::SOURCE,
+                self.queues.queue_of(consumer).unwrap_or(&queue),
+                VOLATILE,
+            );
         } else {
-            source.0.set(source::DEFAULT_OUTCOME, Value::composite(code::RELEASED, Vec::new()));
+            source.0.set(
+                source::DEFAULT_OUTCOME,
+                Value::composite(code::RELEASED, Vec::new()),
+            );
             source.0.set(source::OUTCOMES, Value::symbols(&OUTCOMES));
         }
         Ok(Role::Consumer(consumer))
@@ -111,25 +159,39 @@ impl Attaching<'_> {
     fn target(&mut self, target: &mut Terminus) -> Result<Option<Address>, Refusal> {
         let address = match self.address(target)? {
             Some(address) => address,
-            None if target.is_dynamic() => {
-                Address::Queue { name: self.temporary(target)?, is_created: false }
-            }
+            None if target.is_dynamic() => Address::Queue {
+                name: self.temporary(target)?,
+                is_created: false,
+            },
             None => return Ok(None),
         };
         if let Address::Queue { name, .. } = &address {
-            self.queues.declare_queue(self.session, name, None).map(drop).or_else(unless_locked)?;
+            self.queues
+                .declare_queue(self.session, name, None)
+                .map(drop)
+                .or_else(unless_locked)?;
             self.queues.watch_queue(self.session, name);
         }
         let (exchange, key) = address.clone().into_route();
-        let message = Message { exchange, routing_key: key.unwrap_or_default(), ..Message::default() };
+        let message = Message {
+            exchange,
+            routing_key: key.unwrap_or_default(),
+            ..Message::default()
+        };
         self.queues.check_publish(self.session, &message)?;
         Ok(Some(address))
     }
 
     /// `None` for a dynamic terminus too. Creates the queue of an old address.
     fn address(&mut self, terminus: &Terminus) -> Result<Option<Address>, Refusal> {
-        let Some(text) = terminus.address()?.filter(|_| !terminus.is_dynamic()) else { return Ok(None) };
-        let address = if Address::is_old(text) { Address::parse_old(text) } else { Address::parse(text) };
+        let Some(text) = terminus.address()?.filter(|_| !terminus.is_dynamic()) else {
+            return Ok(None);
+        };
+        let address = if Address::is_old(text) {
+            Address::parse_old(text)
+        } else {
+            Address::parse(text)
+        };
         let address = address.ok_or_else(|| {
             invalid(&format!(
                 "bad address '{text}'. Use /queues/NAME or /exchanges/NAME/KEY, percent-encoded"
@@ -141,14 +203,25 @@ impl Attaching<'_> {
                  /exchanges/NAME/KEY, or declare the queue first and use /queues/NAME. A queue that this format creates is not \
                  durable, unless the link asks for that."
             );
-            self.queues.warn("deprecated features", "amqp_address_v1", &text);
+            self.queues
+                .warn("deprecated features", "amqp_address_v1", &text);
         } else {
             warn_of_unescaped(text, self.queues);
         }
-        if let Address::Queue { name, is_created: true } = &address {
+        if let Address::Queue {
+            name,
+            is_created: true,
+        } = &address
+        {
             // A queue that exists is used as it is, but the user needs the permission to declare it.
-            let exists = self.queues.queue(self.vhost, name).is_some_and(|queue| queue.is_declared);
-            match self.queues.declare_queue(self.session, name, Some(plain(terminus.is_durable()))) {
+            let exists = self
+                .queues
+                .queue(self.vhost, name)
+                .is_some_and(|queue| queue.is_declared);
+            match self
+                .queues
+                .declare_queue(self.session, name, Some(plain(terminus.is_durable())))
+            {
                 Err(error) if !exists || lacks_permission(&error) => return Err(error.into()),
                 _ => {}
             }
@@ -169,11 +242,22 @@ impl Attaching<'_> {
     }
 
     /// As in RabbitMQ, the queue outlives its link.
-    fn bound_queue(&mut self, exchange: &str, key: bytes::Bytes, is_durable: bool) -> Result<Name, Refusal> {
+    fn bound_queue(
+        &mut self,
+        exchange: &str,
+        key: bytes::Bytes,
+        is_durable: bool,
+    ) -> Result<Name, Refusal> {
         self.queues.declare_exchange(self.session, exchange, None)?;
-        let name = self.queues.declare_queue(self.session, "", Some(plain(is_durable)))?.name;
-        let binding =
-            Binding { destination: Destination::Queue(name.clone()), key, arguments: Default::default() };
+        let name = self
+            .queues
+            .declare_queue(self.session, "", Some(plain(is_durable)))?
+            .name;
+        let binding = Binding {
+            destination: Destination::Queue(name.clone()),
+            key,
+            arguments: Default::default(),
+        };
         let bound = self.queues.bind(self.session, exchange, binding);
         self.link.temporary = bound.is_err().then(|| name.clone());
         Ok(bound.map(|()| name)?)
@@ -182,7 +266,9 @@ impl Attaching<'_> {
 
 fn pair(attach: &mut Attach) -> Result<Role, Error> {
     if attach.properties.get("paired") != Some(&Value::Bool(true)) {
-        return Err(invalid("a link to /management needs the property 'paired' with the value true"));
+        return Err(invalid(
+            "a link to /management needs the property 'paired' with the value true",
+        ));
     }
     attach.answer_properties = std::mem::take(&mut attach.properties);
     let pair = (attach.channel, consume::name(attach));
@@ -195,26 +281,51 @@ fn pair(attach: &mut Attach) -> Result<Role, Error> {
 
 /// Classic, whatever the virtual host's default is.
 fn plain(durable: bool) -> QueueSpec {
-    let arguments = [("x-queue-type", tabmq_queues::Value::text("classic"))].into_iter().collect();
-    QueueSpec { durable, arguments, ..QueueSpec::default() }
+    let arguments = [("x-queue-type", tabmq_queues::Value::text("classic"))]
+        .into_iter()
+        .collect();
+    QueueSpec {
+        durable,
+        arguments,
+        ..QueueSpec::default()
+    }
 }
 
 /// The answer to a dynamic source or target. Generated names need no escapes.
 fn dynamic(kind: u64, queue: &str, capability: &str) -> Terminus {
-    let delete_on_close = (Value::symbol("amqp:delete-on-close:list"), Value::List(Vec::new()));
+    let delete_on_close = (
+        Value::symbol("amqp:delete-on-close:list"),
+        Value::List(Vec::new()),
+    );
     let properties = vec![
-        (Value::symbol("lifetime-policy"), Value::Described(Box::new(delete_on_close))),
-        (Value::symbol("supported-dist-modes"), Value::symbols(&["move"])),
+        (
+            Value::symbol("lifetime-policy"),
+            Value::Described(Box::new(delete_on_close)),
+        ),
+        (
+            Value::symbol("supported-dist-modes"),
+            Value::symbols(&["move"]),
+        ),
     ];
     let mut terminus = Terminus(Fields::new(kind));
     terminus.set_address(&format!("/queues/{queue}"));
-    terminus.0.set(source::EXPIRY_POLICY, Value::symbol("link-detach"));
+    terminus
+        .0
+        .set(source::EXPIRY_POLICY, Value::symbol("link-detach"));
     terminus.0.set(source::DYNAMIC, Value::Bool(true));
-    terminus.0.set(source::DYNAMIC_NODE_PROPERTIES, Value::Map(properties));
+    terminus
+        .0
+        .set(source::DYNAMIC_NODE_PROPERTIES, Value::Map(properties));
     if kind == code::SOURCE {
-        terminus.0.set(source::DISTRIBUTION_MODE, Value::symbol("move"));
+        terminus
+            .0
+            .set(source::DISTRIBUTION_MODE, Value::symbol("move"));
     }
-    let index = if kind == code::SOURCE { source::CAPABILITIES } else { target::CAPABILITIES };
+    let index = if kind == code::SOURCE {
+        source::CAPABILITIES
+    } else {
+        target::CAPABILITIES
+    };
     terminus.0.set(index, Value::symbols(&[capability]));
     terminus
 }

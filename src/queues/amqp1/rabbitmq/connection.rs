@@ -47,15 +47,30 @@ pub struct Connection {
 
 impl Connection {
     /// `name`: `127.0.0.1:50000 -> 127.0.0.1:5672`. `is_in_process`: the host reports the client's end, so it may be silent.
-    pub fn new(now: Instant, id: ConnectionId, name: String, is_in_process: bool, queues: &Queues) -> Self {
+    pub fn new(
+        now: Instant,
+        id: ConnectionId,
+        name: String,
+        is_in_process: bool,
+        queues: &Queues,
+    ) -> Self {
         let message_bytes_max = queues.message_bytes_max();
-        let offer =
-            Offer { channel_max: CHANNEL_MAX, handle_max: HANDLE_MAX, message_bytes_max, is_in_process };
+        let offer = Offer {
+            channel_max: CHANNEL_MAX,
+            handle_max: HANDLE_MAX,
+            message_bytes_max,
+            is_in_process,
+        };
         Self {
             endpoint: Endpoint::new(offer),
             socket: Socket::new(now, HANDSHAKE_TIMEOUT),
             links: Links::new(id),
-            client: Client { name, protocol: Some("AMQP 1-0"), is_checked: true, ..Client::default() },
+            client: Client {
+                name,
+                protocol: Some("AMQP 1-0"),
+                is_checked: true,
+                ..Client::default()
+            },
             port_users: None,
             is_in_process,
             is_closing: false,
@@ -77,7 +92,10 @@ impl Connection {
         self.resume(now, queues);
         if self.socket.input.len() > UNREAD_BYTES_MAX {
             let text = format!("more than {UNREAD_BYTES_MAX} bytes wait to be read");
-            self.endpoint.close(Some(&Condition::RESOURCE_LIMIT_EXCEEDED.because(text)), &mut self.socket);
+            self.endpoint.close(
+                Some(&Condition::RESOURCE_LIMIT_EXCEEDED.because(text)),
+                &mut self.socket,
+            );
         }
     }
 
@@ -93,7 +111,12 @@ impl Connection {
             return;
         }
         let (is_delivery, before) = (matches!(output, Output::Delivery(..)), self.unsent_bytes());
-        let context = &mut Context { now, endpoint: &mut self.endpoint, socket: &mut self.socket, queues };
+        let context = &mut Context {
+            now,
+            endpoint: &mut self.endpoint,
+            socket: &mut self.socket,
+            queues,
+        };
         self.links.output(output, context);
         if is_delivery {
             self.delivery_bytes += self.unsent_bytes() - before;
@@ -103,7 +126,13 @@ impl Connection {
 
     /// While blocked, the connection stops after its next message. An alarm may last, so then its senders get no more credit
     /// instead, and its receivers go on.
-    pub fn set_blocked(&mut self, now: Instant, is_blocked: bool, is_alarm: bool, queues: &mut Queues) {
+    pub fn set_blocked(
+        &mut self,
+        now: Instant,
+        is_blocked: bool,
+        is_alarm: bool,
+        queues: &mut Queues,
+    ) {
         self.blocked_bytes = is_blocked.then(|| self.blocked_bytes.unwrap_or(0));
         if std::mem::replace(&mut self.socket.is_blocked, is_alarm) {
             self.endpoint.unblock(&mut self.socket);
@@ -113,12 +142,18 @@ impl Connection {
 
     /// True if `set_blocked` keeps it from publishing.
     pub fn is_held_up(&self) -> bool {
-        self.flow.stall == Some(Stall::Blocked) || self.socket.is_blocked && self.endpoint.is_starved()
+        self.flow.stall == Some(Stall::Blocked)
+            || self.socket.is_blocked && self.endpoint.is_starved()
     }
 
     /// Sends a heartbeat, ends what has timed out, and reads on after `take_bytes` has made room.
     pub fn tick(&mut self, now: Instant, queues: &mut Queues) {
-        self.links.tick(&mut Context { now, endpoint: &mut self.endpoint, socket: &mut self.socket, queues });
+        self.links.tick(&mut Context {
+            now,
+            endpoint: &mut self.endpoint,
+            socket: &mut self.socket,
+            queues,
+        });
         self.resume(now, queues);
         if self.socket.tick(now) {
             self.socket.output.extend_from_slice(&HEARTBEAT);
@@ -135,7 +170,10 @@ impl Connection {
     /// When `tick` is due. Each call may change it, `take_bytes` too.
     pub fn deadline(&self) -> Option<Instant> {
         let resumption = self.flow.deadline(self.has_unread_answers());
-        earliest(earliest(self.socket.deadline(), self.links.deadline()), resumption)
+        earliest(
+            earliest(self.socket.deadline(), self.links.deadline()),
+            resumption,
+        )
     }
 
     /// Moves the deadlines back after the process was paused.
@@ -183,7 +221,8 @@ impl Connection {
         if self.is_closing && self.links.is_empty() {
             // Exclusive queues are gone before the client learns of the end.
             queues.disconnect(self.links.connection);
-            self.endpoint.close(self.links.uncommitted.as_ref(), &mut self.socket);
+            self.endpoint
+                .close(self.links.uncommitted.as_ref(), &mut self.socket);
         }
     }
 
@@ -193,14 +232,20 @@ impl Connection {
             return false;
         }
         // It may publish so much while the server takes no messages.
-        let allowance = if self.socket.is_blocked { ALARM_BYTES_MAX } else { 0 };
+        let allowance = if self.socket.is_blocked {
+            ALARM_BYTES_MAX
+        } else {
+            0
+        };
         let is_blocked = self.blocked_bytes.is_some_and(|bytes| bytes > allowance);
-        self.flow.stalls(self.has_unread_answers(), self.links.is_busy(), is_blocked)
+        self.flow
+            .stalls(self.has_unread_answers(), self.links.is_busy(), is_blocked)
     }
 
     fn serve(&mut self, queues: &mut Queues) {
         while let Some(request) = self.endpoint.pop_request() {
-            if let (Some(bytes), Request::Message { link, payload, .. }) = (&mut self.blocked_bytes, &request)
+            if let (Some(bytes), Request::Message { link, payload, .. }) =
+                (&mut self.blocked_bytes, &request)
                 && self.links.publishes(*link)
             {
                 *bytes += payload.len();
@@ -213,7 +258,15 @@ impl Connection {
                 request => {
                     let (now, steps) = (self.flow.now, queues.filter_steps());
                     let (endpoint, socket) = (&mut self.endpoint, &mut self.socket);
-                    self.links.request(request, &mut Context { now, endpoint, socket, queues });
+                    self.links.request(
+                        request,
+                        &mut Context {
+                            now,
+                            endpoint,
+                            socket,
+                            queues,
+                        },
+                    );
                     self.flow.charge(queues.filter_steps() - steps);
                 }
             }
@@ -222,25 +275,37 @@ impl Connection {
 
     fn log_in(&mut self, login: Option<(String, Bytes)>, queues: &Queues) {
         // RabbitMQ's defaults for `anonymous_login_user` and `anonymous_login_pass`.
-        let (user, password) = login.unwrap_or_else(|| ("guest".into(), Bytes::from_static(b"guest")));
+        let (user, password) =
+            login.unwrap_or_else(|| ("guest".into(), Bytes::from_static(b"guest")));
         let rights = Rights::of(&user, &password, self.port_users.take().as_ref(), queues);
         (self.client.user, self.client.is_checked) = (user.into(), rights != Some(Rights::All));
-        self.endpoint.answer_login(self.flow.now, rights.is_some(), &mut self.socket);
+        self.endpoint
+            .answer_login(self.flow.now, rights.is_some(), &mut self.socket);
     }
 
     fn open(&mut self, open: Open, queues: &mut Queues) {
-        let vhost = open.hostname.as_deref().and_then(|name| name.strip_prefix("vhost:"));
+        let vhost = open
+            .hostname
+            .as_deref()
+            .and_then(|name| name.strip_prefix("vhost:"));
         self.links.vhost = vhost.unwrap_or("/").into();
         let (id, mut client) = (self.links.connection, std::mem::take(&mut self.client));
-        (client.vhost, client.properties) = (self.links.vhost.clone(), convert::table(&open.properties));
-        client.properties.set("container_id", tabmq_queues::Value::text(open.container_id));
+        (client.vhost, client.properties) =
+            (self.links.vhost.clone(), convert::table(&open.properties));
+        client
+            .properties
+            .set("container_id", tabmq_queues::Value::text(open.container_id));
         if let Err(error) = queues.connect(id, client) {
             // A close must follow an open, after which RabbitMQ's Python client reconnects for ever. RabbitMQ sends neither.
             let text = format!("refused an AMQP 1.0 client: {:.600}.", error.text);
             queues.warn("refused AMQP 1.0 clients", &text, &text);
             return self.socket.close();
         }
-        let idle = Duration::from_millis(if self.is_in_process { 0 } else { IDLE_TIMEOUT_MS.into() });
+        let idle = Duration::from_millis(if self.is_in_process {
+            0
+        } else {
+            IDLE_TIMEOUT_MS.into()
+        });
         queues.set_tuning(id, Tuning::new(CHANNEL_MAX, FRAME_BYTES_MAX, idle));
         let properties = [
             ("product", "RabbitMQ"),
@@ -250,6 +315,10 @@ impl Connection {
             ("platform", "Rust"),
         ];
         let properties = properties.map(|(key, value)| (Value::symbol(key), Value::string(value)));
-        self.endpoint.open(&["ANONYMOUS-RELAY", "LINK_PAIR_V1_0"], properties.into(), &mut self.socket);
+        self.endpoint.open(
+            &["ANONYMOUS-RELAY", "LINK_PAIR_V1_0"],
+            properties.into(),
+            &mut self.socket,
+        );
     }
 }

@@ -16,8 +16,11 @@ pub fn begin(
     (attach, source): (&Attach, &mut Terminus),
     queues: &mut Queues,
 ) -> Result<ConsumerId, Refusal> {
-    let mut spec =
-        ConsumerSpec { tag: name(attach), no_ack: attach.is_presettled, ..ConsumerSpec::default() };
+    let mut spec = ConsumerSpec {
+        tag: name(attach),
+        no_ack: attach.is_presettled,
+        ..ConsumerSpec::default()
+    };
     let (mut matcher, asked) = (None, source.filters().clone());
     // RabbitMQ echoes the filters of streams for other queues too, although it ignores them.
     let filters = filters::read(source.filters());
@@ -25,8 +28,13 @@ pub fn begin(
     if is_stream {
         (spec.arguments, matcher) = (filters.arguments, filters.matcher);
     }
-    if let Some(priority) = attach.properties.get("rabbitmq:priority").and_then(|it| it.as_integer()) {
-        spec.arguments.set("x-priority", tabmq_queues::Value::I64(priority));
+    if let Some(priority) = attach
+        .properties
+        .get("rabbitmq:priority")
+        .and_then(|it| it.as_integer())
+    {
+        spec.arguments
+            .set("x-priority", tabmq_queues::Value::I64(priority));
     }
     queues.set_credit(session, 0);
     let consumer = queues.consume(session, queue, spec)?;
@@ -34,8 +42,17 @@ pub fn begin(
         queues.set_filter(consumer, matcher);
     }
     // Those in effect have kept their order.
-    let mut in_effect = source.filters().entries().iter().map(|(key, _)| key.as_text()).filter(|_| is_stream);
-    if let Some((key, _)) = asked.entries().iter().find(|(key, _)| in_effect.next() != Some(key.as_text())) {
+    let mut in_effect = source
+        .filters()
+        .entries()
+        .iter()
+        .map(|(key, _)| key.as_text())
+        .filter(|_| is_stream);
+    if let Some((key, _)) = asked
+        .entries()
+        .iter()
+        .find(|(key, _)| in_effect.next() != Some(key.as_text()))
+    {
         let name = key.as_str().unwrap_or("");
         let why = match name {
             _ if !is_stream => "Only streams have filters",
@@ -63,7 +80,11 @@ pub fn settle(session: SessionId, tokens: Vec<u64>, outcome: Option<Outcome>, qu
         Outcome::Accepted => queues.settle(session, &deliveries, tabmq_queues::Outcome::Ack),
         Outcome::Released => queues.settle(session, &deliveries, tabmq_queues::Outcome::Requeue),
         Outcome::Rejected(_) => queues.modify(session, &deliveries, true, true, Default::default()),
-        Outcome::Modified { has_failed, is_undeliverable, annotations } => {
+        Outcome::Modified {
+            has_failed,
+            is_undeliverable,
+            annotations,
+        } => {
             warn_of_reserved(&annotations, queues);
             let headers = convert::modified(&annotations);
             queues.modify(session, &deliveries, has_failed, is_undeliverable, headers);

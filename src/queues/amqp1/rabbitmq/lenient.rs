@@ -20,7 +20,10 @@ pub fn warn_of_unescaped(address: &str, queues: &mut Queues) {
 
 /// Part 3.2.10 of the specification reserves all other names.
 pub fn warn_of_reserved(annotations: &Value, queues: &mut Queues) {
-    let mut names = annotations.entries().iter().map(|(key, _)| key.as_str().unwrap_or_default());
+    let mut names = annotations
+        .entries()
+        .iter()
+        .map(|(key, _)| key.as_str().unwrap_or_default());
     if let Some(name) = names.find(|name| !name.starts_with("x-")) {
         let text = format!(
             "RabbitMQ refuses the AMQP 1.0 annotation '{name:.255}'. Begin its name with 'x-', or use an application property."

@@ -9,7 +9,9 @@ use bytes::Bytes;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_jms::limits::{DRAIN_TIMEOUT, PENDING_ANSWERS_MAX, UNSENT_ANSWER_BYTES_MAX};
-use tabmq_queues::{ConnectionId, ErrorKind, Links as _, Name, Output, Queues, SessionId, Table, Termini};
+use tabmq_queues::{
+    ConnectionId, ErrorKind, Links as _, Name, Output, Queues, SessionId, Table, Termini,
+};
 
 use super::attach::{self, Attaching};
 use super::link::{Link, Role, Wait};
@@ -75,7 +77,9 @@ impl Links {
 
     /// True if this link's messages go to queues.
     pub fn publishes(&self, id: LinkId) -> bool {
-        self.all.get(&id).is_some_and(|link| matches!(link.role, Role::Publisher(_)))
+        self.all
+            .get(&id)
+            .is_some_and(|link| matches!(link.role, Role::Publisher(_)))
     }
 
     /// Handles a request about a link.
@@ -106,18 +110,34 @@ impl Links {
 
     /// Handles an output for a link's session.
     pub fn output(&mut self, output: Output, context: &mut Context) {
-        let Context { endpoint, socket, .. } = context;
+        let Context {
+            endpoint, socket, ..
+        } = context;
         match output {
             Output::Delivery(session, delivery) => {
                 let token = delivery.id.map(|id| id.0);
-                let is_sent = endpoint.send(session.number, token, convert::from_queues(&delivery), socket);
+                let is_sent = endpoint.send(
+                    session.number,
+                    token,
+                    convert::from_queues(&delivery),
+                    socket,
+                );
                 if !is_sent && token.is_none() {
                     let text = "dropped a message that exceeds the max-message-size of a receiver of settled messages.";
-                    context.queues.warn("AMQP 1.0 limits", "max-message-size", text);
+                    context
+                        .queues
+                        .warn("AMQP 1.0 limits", "max-message-size", text);
                 }
             }
-            Output::Confirm { session, ticket, accepted } => {
-                if let Some(Link { role: Role::Publisher(publisher), .. }) = self.all.get_mut(&session.number)
+            Output::Confirm {
+                session,
+                ticket,
+                accepted,
+            } => {
+                if let Some(Link {
+                    role: Role::Publisher(publisher),
+                    ..
+                }) = self.all.get_mut(&session.number)
                 {
                     let state = publisher.confirm(ticket as u32, accepted);
                     endpoint.settle(session.number, ticket as u32, state, socket);
@@ -128,7 +148,14 @@ impl Links {
                 // No answer could tell a client of the management node which of its requests has failed.
                 let role = self.all.get(&session.number).map(|link| &link.role);
                 let ends_session = matches!(role, Some(Role::Requests(_)));
-                self.refuse(session.number, Refusal { ends_session, ..error.into() }, context);
+                self.refuse(
+                    session.number,
+                    Refusal {
+                        ends_session,
+                        ..error.into()
+                    },
+                    context,
+                );
             }
             Output::Failed(session, _) | Output::Cancelled(session, _) => {
                 self.deleted(session.number, 0, context)
@@ -141,8 +168,8 @@ impl Links {
     pub fn tick(&mut self, context: &mut Context) {
         while let Some((_, id)) = self.timeouts.pop_front_if(|(at, _)| *at <= context.now) {
             if self.all.contains_key(&id) {
-                let error =
-                    INTERNAL_ERROR.because("the last messages or outcomes of a link are not stored yet");
+                let error = INTERNAL_ERROR
+                    .because("the last messages or outcomes of a link are not stored yet");
                 self.uncommitted = Some(error.clone());
                 self.remove(id, Some(error), context);
             }
@@ -158,14 +185,23 @@ impl Links {
     }
 
     fn session(&self, id: LinkId) -> SessionId {
-        SessionId { connection: self.connection, number: id }
+        SessionId {
+            connection: self.connection,
+            number: id,
+        }
     }
 
     fn handle(&mut self, request: Request, context: &mut Context) {
         match request {
             Request::Attach(id, attach) => self.attach(id, attach, context),
-            Request::Message { link, transaction: Some(_), .. } => self.refuse_transaction(link, context),
-            Request::Message { link, id, payload, .. } => self.message(link, id, payload, context),
+            Request::Message {
+                link,
+                transaction: Some(_),
+                ..
+            } => self.refuse_transaction(link, context),
+            Request::Message {
+                link, id, payload, ..
+            } => self.message(link, id, payload, context),
             Request::Credit(id) => self.credit(id, context),
             Request::Settled(id, _, state) if state.transaction.is_some() => {
                 self.refuse_transaction(id, context)
@@ -180,28 +216,63 @@ impl Links {
 
     fn attach(&mut self, id: LinkId, mut attach: Box<Attach>, context: &mut Context) {
         let session = self.session(id);
-        let Some(link) = self.all.get_mut(&id) else { return };
-        match (Attaching { session, vhost: &self.vhost, link, queues: context.queues }).run(&mut attach) {
+        let Some(link) = self.all.get_mut(&id) else {
+            return;
+        };
+        match (Attaching {
+            session,
+            vhost: &self.vhost,
+            link,
+            queues: context.queues,
+        })
+        .run(&mut attach)
+        {
             Ok(()) => self.wait(id, Wait::Attach(attach), context.queues),
             Err(refusal) => self.refuse(id, refusal, context),
         }
     }
 
     fn message(&mut self, link: LinkId, id: Option<u32>, payload: Bytes, context: &mut Context) {
-        let (session, Context { endpoint, socket, queues, .. }) = (self.session(link), &mut *context);
-        let (state, refusal) = match self.all.get_mut(&link).filter(|it| !it.is_ending).map(|it| &mut it.role)
-        {
-            Some(Role::Publisher(publisher)) => match publisher.publish(session, id, payload, queues) {
-                Ok(()) => return,
-                Err(failure) => (failure.state, failure.refusal),
+        let (
+            session,
+            Context {
+                endpoint,
+                socket,
+                queues,
+                ..
             },
-            Some(Role::Requests(_)) => match (Call { session, vhost: &self.vhost, queues }).run(&payload) {
+        ) = (self.session(link), &mut *context);
+        let (state, refusal) = match self
+            .all
+            .get_mut(&link)
+            .filter(|it| !it.is_ending)
+            .map(|it| &mut it.role)
+        {
+            Some(Role::Publisher(publisher)) => {
+                match publisher.publish(session, id, payload, queues) {
+                    Ok(()) => return,
+                    Err(failure) => (failure.state, failure.refusal),
+                }
+            }
+            Some(Role::Requests(_)) => match (Call {
+                session,
+                vhost: &self.vhost,
+                queues,
+            })
+            .run(&payload)
+            {
                 Ok(answer) => {
                     self.answer_bytes += answer.len();
                     self.wait(link, Wait::Answer(answer), queues);
                     (Some(accepted()), None)
                 }
-                Err(refusal) => (None, Some(Refusal { ends_session: true, ..refusal })),
+                Err(refusal) => (
+                    None,
+                    Some(Refusal {
+                        ends_session: true,
+                        ..refusal
+                    }),
+                ),
             },
             _ => return,
         };
@@ -214,8 +285,21 @@ impl Links {
     }
 
     fn credit(&mut self, id: LinkId, context: &mut Context) {
-        let (session, Context { endpoint, socket, queues, .. }) = (self.session(id), context);
-        match self.all.get_mut(&id).filter(|link| !link.is_ending).map(|link| &mut link.role) {
+        let (
+            session,
+            Context {
+                endpoint,
+                socket,
+                queues,
+                ..
+            },
+        ) = (self.session(id), context);
+        match self
+            .all
+            .get_mut(&id)
+            .filter(|link| !link.is_ending)
+            .map(|link| &mut link.role)
+        {
             Some(Role::Consumer(_)) => {
                 queues.set_credit(session, endpoint.credit(id));
                 if endpoint.is_draining(id) {
@@ -234,37 +318,62 @@ impl Links {
 
     /// Sends an answer on the other link of the pair.
     fn answer(&mut self, id: LinkId, answer: Bytes, context: &mut Context) {
-        let Some(Role::Requests(own)) = self.all.get(&id).map(|link| link.role.clone()) else { return };
-        let other = self.all.iter_mut().find_map(|(id, link)| match &mut link.role {
-            Role::Answers(pair, ready) if *pair == own && !link.is_ending => Some((*id, ready)),
-            _ => None,
-        });
+        let Some(Role::Requests(own)) = self.all.get(&id).map(|link| link.role.clone()) else {
+            return;
+        };
+        let other = self
+            .all
+            .iter_mut()
+            .find_map(|(id, link)| match &mut link.role {
+                Role::Answers(pair, ready) if *pair == own && !link.is_ending => Some((*id, ready)),
+                _ => None,
+            });
         let text = match other {
-            Some((other, ready)) if ready.iter().map(Bytes::len).sum::<usize>() < READY_BYTES_MAX => {
+            Some((other, ready))
+                if ready.iter().map(Bytes::len).sum::<usize>() < READY_BYTES_MAX =>
+            {
                 ready.push_back(answer);
                 return self.credit(other, context);
             }
             Some(_) => "the link from /management has no credit for the answers",
             None => "a request needs a link from /management that has the same name",
         };
-        self.refuse(id, Refusal { error: PRECONDITION_FAILED.because(text), ends_session: true }, context);
+        self.refuse(
+            id,
+            Refusal {
+                error: PRECONDITION_FAILED.because(text),
+                ends_session: true,
+            },
+            context,
+        );
     }
 
     /// Ends a link whose queue was deleted, once the links above `after` have sent the management node's answers. RabbitMQ's Python
     /// client takes a detach that comes before its answer for the failure of its request.
     fn deleted(&mut self, id: LinkId, after: LinkId, context: &mut Context) {
-        let is_answering =
-            |link: &Link| !link.is_ending && link.waits.iter().any(|it| matches!(it, Wait::Answer(_)));
+        let is_answering = |link: &Link| {
+            !link.is_ending && link.waits.iter().any(|it| matches!(it, Wait::Answer(_)))
+        };
         let others = self.all.iter().take_while(|_| self.answer_bytes > 0);
-        match others.filter(|(_, link)| is_answering(link)).map(|(other, _)| *other).find(|it| *it > after) {
+        match others
+            .filter(|(_, link)| is_answering(link))
+            .map(|(other, _)| *other)
+            .find(|it| *it > after)
+        {
             Some(other) => self.wait(other, Wait::Deleted(id), context.queues),
-            None => self.end(id, Some(RESOURCE_DELETED.because("the queue was deleted")), context),
+            None => self.end(
+                id,
+                Some(RESOURCE_DELETED.because("the queue was deleted")),
+                context,
+            ),
         }
     }
 
     fn wait(&mut self, id: LinkId, wait: Wait, queues: &mut Queues) {
         let session = self.session(id);
-        let Some(link) = self.all.get_mut(&id) else { return };
+        let Some(link) = self.all.get_mut(&id) else {
+            return;
+        };
         match wait {
             Wait::Drain => queues.drain(session),
             _ => queues.barrier(session, matches!(wait, Wait::Detach(_))),
@@ -274,8 +383,12 @@ impl Links {
     }
 
     fn barrier(&mut self, id: LinkId, context: &mut Context) {
-        let Some(link) = self.all.get_mut(&id) else { return };
-        let Some(wait) = link.waits.pop_front() else { return };
+        let Some(link) = self.all.get_mut(&id) else {
+            return;
+        };
+        let Some(wait) = link.waits.pop_front() else {
+            return;
+        };
         let (is_ending, is_last) = (link.is_ending, link.waits.is_empty());
         let is_management = matches!(link.role, Role::Requests(_));
         self.forget(&wait);
@@ -284,12 +397,18 @@ impl Links {
             Wait::Deleted(other) => self.deleted(other, id, context),
             _ if is_ending => {}
             Wait::Topic(request) => self.handle(request, context),
-            Wait::Attach(attach) => context.endpoint.accept(id, *attach, is_management, context.socket),
+            Wait::Attach(attach) => {
+                context
+                    .endpoint
+                    .accept(id, *attach, is_management, context.socket)
+            }
             Wait::Answer(answer) => self.answer(id, answer, context),
             // Only the last drain has seen the client's last flow, which may also have ended the draining.
             Wait::Drain if is_last => {
                 context.endpoint.drained(id, context.socket);
-                context.queues.set_credit(self.session(id), context.endpoint.credit(id));
+                context
+                    .queues
+                    .set_credit(self.session(id), context.endpoint.credit(id));
             }
             Wait::Drain => {}
         }
@@ -305,25 +424,39 @@ impl Links {
     }
 
     fn refuse_transaction(&mut self, id: LinkId, context: &mut Context) {
-        self.end(id, Some(Condition::NOT_IMPLEMENTED.because("transactions are not supported")), context);
+        self.end(
+            id,
+            Some(Condition::NOT_IMPLEMENTED.because("transactions are not supported")),
+            context,
+        );
     }
 
     fn refuse(&mut self, id: LinkId, refusal: Refusal, context: &mut Context) {
         match refusal.ends_session {
-            true => context.endpoint.end_session(id, &refusal.error, context.socket),
+            true => context
+                .endpoint
+                .end_session(id, &refusal.error, context.socket),
             false => self.end(id, Some(refusal.error), context),
         }
     }
 
     fn end(&mut self, id: LinkId, error: Option<Error>, context: &mut Context) {
         let (session, queues) = (self.session(id), &mut *context.queues);
-        let Some(link) = self.all.get_mut(&id).filter(|link| !link.is_ending) else { return };
+        let Some(link) = self.all.get_mut(&id).filter(|link| !link.is_ending) else {
+            return;
+        };
         link.is_ending = true;
         if let Role::Consumer(consumer) = link.role {
             queues.set_credit(session, 0);
             // RabbitMQ counts a failure unless the link alone has ended.
             let has_failed = !context.endpoint.has_link(id);
-            queues.modify(session, &queues.unsettled(session), has_failed, false, Table::default());
+            queues.modify(
+                session,
+                &queues.unsettled(session),
+                has_failed,
+                false,
+                Table::default(),
+            );
             queues.cancel(consumer);
         }
         if let Some(queue) = link.temporary.take() {
@@ -335,13 +468,22 @@ impl Links {
     }
 
     fn remove(&mut self, id: LinkId, error: Option<Error>, context: &mut Context) {
-        for wait in self.all.remove(&id).map(|link| link.waits).unwrap_or_default() {
+        for wait in self
+            .all
+            .remove(&id)
+            .map(|link| link.waits)
+            .unwrap_or_default()
+        {
             self.forget(&wait);
             if let Wait::Deleted(other) = wait {
                 self.deleted(other, id, context);
             }
         }
-        while self.timeouts.pop_front_if(|(_, id)| !self.all.contains_key(id)).is_some() {}
+        while self
+            .timeouts
+            .pop_front_if(|(_, id)| !self.all.contains_key(id))
+            .is_some()
+        {}
         context.queues.close_session(self.session(id));
         context.endpoint.detach(id, error.as_ref(), context.socket);
     }

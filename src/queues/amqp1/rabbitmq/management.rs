@@ -3,7 +3,8 @@
 use bytes::Bytes;
 use tabmq_queues::settings::Resource;
 use tabmq_queues::{
-    Binding, Destination, Error, ErrorKind, ExchangeSpec, Name, QueueSpec, Queues, SessionId, Table, codec,
+    Binding, Destination, Error, ErrorKind, ExchangeSpec, Name, QueueSpec, Queues, SessionId,
+    Table, codec,
 };
 
 use super::address::{decode, decode_name};
@@ -81,7 +82,10 @@ impl Call<'_> {
             ("GET", ["", "queues", queue]) => return self.get_queue(&name(queue)?),
             ("PUT", ["", "queues", queue]) => return self.put_queue(&name(queue)?, body),
             ("DELETE", ["", "queues", queue]) => {
-                return counted(self.queues.delete_queue(session, &name(queue)?, false, false)?);
+                return counted(
+                    self.queues
+                        .delete_queue(session, &name(queue)?, false, false)?,
+                );
             }
             ("DELETE", ["", "queues", queue, "messages"]) => {
                 return counted(self.queues.purge(session, &name(queue)?)?);
@@ -89,12 +93,15 @@ impl Call<'_> {
             ("GET", ["", "bindings"]) => return self.get_bindings(&query.replace('+', " ")),
             ("PUT", ["", "exchanges", exchange]) => self.put_exchange(&name(exchange)?, body)?,
             ("DELETE", ["", "exchanges", exchange]) => {
-                self.queues.delete_exchange(session, &name(exchange)?, false)?;
+                self.queues
+                    .delete_exchange(session, &name(exchange)?, false)?;
             }
             ("POST", ["", "bindings"]) => self.post_binding(body)?,
             ("DELETE", ["", "bindings", binding]) => self.delete_binding(binding)?,
             ("PUT", ["", "auth", "tokens"]) => {
-                return Err(bad("tabmq has no OAuth 2, so it does not renew tokens".into()));
+                return Err(bad(
+                    "tabmq has no OAuth 2, so it does not renew tokens".into()
+                ));
             }
             _ => return Err(bad(format!("unknown request {method:.16} {target:.255}"))),
         }
@@ -102,8 +109,16 @@ impl Call<'_> {
     }
 
     fn get_queue(&mut self, name: &str) -> Answer {
-        let found = self.queues.declare_queue(self.session, name, None).map(drop).or_else(unless_locked);
-        let queue = Resource { what: "queue", name, vhost: self.vhost };
+        let found = self
+            .queues
+            .declare_queue(self.session, name, None)
+            .map(drop)
+            .or_else(unless_locked);
+        let queue = Resource {
+            what: "queue",
+            name,
+            vhost: self.vhost,
+        };
         found.map_err(|error| error.kind.because(format!("{queue} not found")))?;
         Ok(("200", self.describe(name)))
     }
@@ -120,12 +135,18 @@ impl Call<'_> {
             return Err(bad("declare queue with empty name not allowed".into()));
         }
         if name.starts_with("amq.") {
-            let queue = Resource { what: "queue", name, vhost: self.vhost };
-            return Err(
-                ErrorKind::AccessRefused.because(format!("{queue} starts with reserved prefix 'amq.'"))
-            );
+            let queue = Resource {
+                what: "queue",
+                name,
+                vhost: self.vhost,
+            };
+            return Err(ErrorKind::AccessRefused
+                .because(format!("{queue} starts with reserved prefix 'amq.'")));
         }
-        let exists = self.queues.queue(self.vhost, name).is_some_and(|queue| queue.is_declared);
+        let exists = self
+            .queues
+            .queue(self.vhost, name)
+            .is_some_and(|queue| queue.is_declared);
         self.queues.declare_queue(self.session, name, Some(spec))?;
         tabmq_queues::warn_of_transient_queue(self.queues, self.session, name);
         Ok((if exists { "200" } else { "201" }, self.describe(name)))
@@ -133,9 +154,17 @@ impl Call<'_> {
 
     /// A queue that exists. Clients cast the values to exactly these types.
     fn describe(&self, name: &str) -> Value {
-        let of_replies = QueueSpec { auto_delete: true, ..QueueSpec::default() };
+        let of_replies = QueueSpec {
+            auto_delete: true,
+            ..QueueSpec::default()
+        };
         let (spec, kind, ready, consumers) = match self.queues.queue(self.vhost, name) {
-            Some(queue) => (queue.spec, Some(queue.settings.kind.as_str()), queue.ready, queue.consumers),
+            Some(queue) => (
+                queue.spec,
+                Some(queue.settings.kind.as_str()),
+                queue.ready,
+                queue.consumers,
+            ),
             None => (&of_replies, None, 0, 1),
         };
         let mut with_type = spec.arguments.clone();
@@ -145,7 +174,10 @@ impl Call<'_> {
         map(vec![
             ("name", Value::string(name)),
             ("vhost", Value::string(self.vhost)),
-            ("type", Value::string(kind.unwrap_or("rabbit_volatile_queue"))),
+            (
+                "type",
+                Value::string(kind.unwrap_or("rabbit_volatile_queue")),
+            ),
             ("durable", Value::Bool(spec.durable)),
             ("exclusive", Value::Bool(spec.exclusive)),
             ("auto_delete", Value::Bool(spec.auto_delete)),
@@ -158,7 +190,10 @@ impl Call<'_> {
     }
 
     fn put_exchange(&mut self, name: &str, body: &Value) -> Result<(), Error> {
-        let body = Body::of(body, &["type", "durable", "auto_delete", "internal", "arguments"])?;
+        let body = Body::of(
+            body,
+            &["type", "durable", "auto_delete", "internal", "arguments"],
+        )?;
         let spec = ExchangeSpec {
             kind: body.text("type")?.unwrap_or("direct").into(),
             durable: body.flag("durable", true)?,
@@ -170,19 +205,35 @@ impl Call<'_> {
     }
 
     fn post_binding(&mut self, body: &Value) -> Result<(), Error> {
-        let keys = ["source", "destination_queue", "destination_exchange", "binding_key", "arguments"];
+        let keys = [
+            "source",
+            "destination_queue",
+            "destination_exchange",
+            "binding_key",
+            "arguments",
+        ];
         let body = Body::of(body, &keys)?;
-        let queue = body.text("destination_queue")?.map(|name| Destination::Queue(name.into()));
-        let exchange = body.text("destination_exchange")?.map(|name| Destination::Exchange(name.into()));
+        let queue = body
+            .text("destination_queue")?
+            .map(|name| Destination::Queue(name.into()));
+        let exchange = body
+            .text("destination_exchange")?
+            .map(|name| Destination::Exchange(name.into()));
         let (Some(source), Some(destination)) = (body.text("source")?, queue.or(exchange)) else {
             return Err(bad("a binding needs a source and a destination".into()));
         };
         let key = Bytes::copy_from_slice(body.text("binding_key")?.unwrap_or_default().as_bytes());
-        let binding = Binding { destination, key, arguments: body.arguments()? };
-        self.queues.bind(self.session, source, binding).map_err(|error| match error.kind {
-            ErrorKind::NotFound => bad(error.text),
-            _ => error,
-        })
+        let binding = Binding {
+            destination,
+            key,
+            arguments: body.arguments()?,
+        };
+        self.queues
+            .bind(self.session, source, binding)
+            .map_err(|error| match error.kind {
+                ErrorKind::NotFound => bad(error.text),
+                _ => error,
+            })
     }
 
     fn get_bindings(&self, query: &str) -> Answer {
@@ -193,23 +244,32 @@ impl Call<'_> {
             Destination::Exchange(name) => ("destination_exchange", "dste", name.as_bytes()),
         };
         let [from, to, key] = [source.as_bytes(), destination, &wanted.key].map(percent_encoded);
-        let list = self.alike(&source, &wanted).into_iter().map(|Binding { arguments, .. }| {
-            let location = format!("/bindings/src={from};{short}={to};key={key};args={}", hash(arguments));
-            map(vec![
-                ("source", Value::string(&*source)),
-                (field, Value::string(destination)),
-                ("binding_key", Value::string(&wanted.key)),
-                ("arguments", convert::map(arguments)),
-                ("location", Value::string(location)),
-            ])
-        });
+        let list = self
+            .alike(&source, &wanted)
+            .into_iter()
+            .map(|Binding { arguments, .. }| {
+                let location = format!(
+                    "/bindings/src={from};{short}={to};key={key};args={}",
+                    hash(arguments)
+                );
+                map(vec![
+                    ("source", Value::string(&*source)),
+                    (field, Value::string(destination)),
+                    ("binding_key", Value::string(&wanted.key)),
+                    ("arguments", convert::map(arguments)),
+                    ("location", Value::string(location)),
+                ])
+            });
         Ok(("200", Value::List(list.collect())))
     }
 
     fn delete_binding(&mut self, step: &str) -> Result<(), Error> {
         let wrong = || bad(format!("bad binding path segment '{step:.255}'"));
         let (source, wanted, arguments) = read_binding(step, ';').ok_or_else(wrong)?;
-        let found = self.alike(&source, &wanted).into_iter().find(|it| hash(&it.arguments) == arguments);
+        let found = self
+            .alike(&source, &wanted)
+            .into_iter()
+            .find(|it| hash(&it.arguments) == arguments);
         match found.cloned().or(arguments.is_empty().then_some(wanted)) {
             Some(binding) => self.queues.unbind(self.session, &source, binding),
             None => Ok(()),
@@ -219,7 +279,9 @@ impl Call<'_> {
     /// The bindings that differ from this one at most in their arguments.
     fn alike(&self, source: &str, wanted: &Binding) -> Vec<&Binding> {
         let all = self.queues.bindings_to(self.vhost, &wanted.destination);
-        all.filter(|(from, it)| ***from == *source && it.key == wanted.key).map(|(_, it)| it).collect()
+        all.filter(|(from, it)| ***from == *source && it.key == wanted.key)
+            .map(|(_, it)| it)
+            .collect()
     }
 }
 
@@ -228,8 +290,13 @@ struct Body<'a>(&'a Value);
 
 impl<'a> Body<'a> {
     fn of(body: &'a Value, keys: &[&str]) -> Result<Self, Error> {
-        let Value::Map(entries) = body else { return Err(bad("the request's body must be a map".into())) };
-        match entries.iter().map(|(key, _)| key.as_str().unwrap_or_default()).find(|key| !keys.contains(key))
+        let Value::Map(entries) = body else {
+            return Err(bad("the request's body must be a map".into()));
+        };
+        match entries
+            .iter()
+            .map(|(key, _)| key.as_str().unwrap_or_default())
+            .find(|key| !keys.contains(key))
         {
             Some(key) => Err(bad(format!("unknown property '{key:.255}'"))),
             None => Ok(Self(body)),
@@ -251,9 +318,10 @@ impl<'a> Body<'a> {
     fn text(&self, key: &str) -> Result<Option<&'a str>, Error> {
         match self.get(key) {
             Value::Null => Ok(None),
-            value => {
-                value.as_str().map(Some).ok_or_else(|| bad(format!("the property '{key}' must be a string")))
-            }
+            value => value
+                .as_str()
+                .map(Some)
+                .ok_or_else(|| bad(format!("the property '{key}' must be a string"))),
         }
     }
 
@@ -269,13 +337,25 @@ impl<'a> Body<'a> {
 
 /// The source, the binding without its arguments, and their hash, from pairs such as `src=x`.
 fn read_binding(pairs: &str, separator: char) -> Option<(Name, Binding, &str)> {
-    let get = |key: &str| pairs.split(separator).find_map(|pair| pair.strip_prefix(key));
+    let get = |key: &str| {
+        pairs
+            .split(separator)
+            .find_map(|pair| pair.strip_prefix(key))
+    };
     let destination = match get("dstq=") {
         Some(queue) => Destination::Queue(decode_name(queue)?),
         None => Destination::Exchange(decode_name(get("dste=")?)?),
     };
-    let binding = Binding { destination, key: decode(get("key=")?)?.into(), arguments: Table::default() };
-    Some((decode_name(get("src=")?)?, binding, get("args=").unwrap_or_default()))
+    let binding = Binding {
+        destination,
+        key: decode(get("key=")?)?.into(),
+        arguments: Table::default(),
+    };
+    Some((
+        decode_name(get("src=")?)?,
+        binding,
+        get("args=").unwrap_or_default(),
+    ))
 }
 
 /// FNV-1a of a binding's arguments, which the queues keep sorted. Clients know that it is empty without any.
@@ -293,13 +373,18 @@ fn status_of(error: &Error) -> &'static str {
     match error.kind {
         ErrorKind::AccessRefused => "403",
         ErrorKind::NotFound => "404",
-        _ if error.text.starts_with("inequivalent arg") || error.text.starts_with("invalid arg") => "409",
+        _ if error.text.starts_with("inequivalent arg")
+            || error.text.starts_with("invalid arg") =>
+        {
+            "409"
+        }
         _ => "400",
     }
 }
 
 fn name(step: &str) -> Result<Name, Error> {
-    let text = || format!("bad name '{step:.255}': it must be percent-encoded UTF-8 without line breaks");
+    let text =
+        || format!("bad name '{step:.255}': it must be percent-encoded UTF-8 without line breaks");
     decode_name(step).ok_or_else(|| bad(text()))
 }
 
@@ -308,7 +393,12 @@ fn counted(messages: u64) -> Answer {
 }
 
 fn map(entries: Vec<(&str, Value)>) -> Value {
-    Value::Map(entries.into_iter().map(|(key, value)| (Value::string(key), value)).collect())
+    Value::Map(
+        entries
+            .into_iter()
+            .map(|(key, value)| (Value::string(key), value))
+            .collect(),
+    )
 }
 
 fn bad(text: String) -> Error {

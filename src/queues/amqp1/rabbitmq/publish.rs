@@ -33,7 +33,11 @@ pub struct Failure {
 
 impl Publisher {
     pub fn new(address: Option<Address>, is_presettled: bool) -> Self {
-        Self { route: address.map(Address::into_route), is_presettled, unrouted: VecDeque::new() }
+        Self {
+            route: address.map(Address::into_route),
+            is_presettled,
+            unrouted: VecDeque::new(),
+        }
     }
 
     /// With an id, an `Output::Confirm` with that ticket follows.
@@ -44,23 +48,38 @@ impl Publisher {
         payload: Bytes,
         queues: &mut Queues,
     ) -> Result<(), Failure> {
-        let ending = |refusal| Failure { state: None, refusal: Some(refusal) };
+        let ending = |refusal| Failure {
+            state: None,
+            refusal: Some(refusal),
+        };
         if self.is_presettled && id.is_some() {
             let text = "the link's sender settle mode is 'settled', but a transfer is not settled";
             return Err(ending(Condition::INVALID_FIELD.because(text).into()));
         }
         let sections = Sections::read(payload).map_err(|error| ending(error.into()))?;
-        self.route(session, id, &sections, queues).map_err(|refusal| match self.route {
-            _ if matches!(refusal.error.condition, UNAUTHORIZED_ACCESS | Condition::DECODE_ERROR) => {
-                ending(refusal)
-            }
-            None if id.is_some() => Failure { state: Some(rejected(Some(&refusal.error))), refusal: None },
-            // `released` would tell the client that the message had no route.
-            _ if refusal.error.condition == Condition::MESSAGE_SIZE_EXCEEDED => {
-                Failure { state: Some(rejected(Some(&refusal.error))), refusal: Some(refusal) }
-            }
-            _ => Failure { state: Some(released()), refusal: Some(refusal) },
-        })
+        self.route(session, id, &sections, queues)
+            .map_err(|refusal| match self.route {
+                _ if matches!(
+                    refusal.error.condition,
+                    UNAUTHORIZED_ACCESS | Condition::DECODE_ERROR
+                ) =>
+                {
+                    ending(refusal)
+                }
+                None if id.is_some() => Failure {
+                    state: Some(rejected(Some(&refusal.error))),
+                    refusal: None,
+                },
+                // `released` would tell the client that the message had no route.
+                _ if refusal.error.condition == Condition::MESSAGE_SIZE_EXCEEDED => Failure {
+                    state: Some(rejected(Some(&refusal.error))),
+                    refusal: Some(refusal),
+                },
+                _ => Failure {
+                    state: Some(released()),
+                    refusal: Some(refusal),
+                },
+            })
     }
 
     /// The state of a delivery whose confirm has come.
@@ -83,8 +102,9 @@ impl Publisher {
             Some(route) => route.clone(),
             None => {
                 let to = sections.properties.text(property::TO)?;
-                let missing =
-                    || PRECONDITION_FAILED.because("a link without an address needs the property 'to'");
+                let missing = || {
+                    PRECONDITION_FAILED.because("a link without an address needs the property 'to'")
+                };
                 let to = to.ok_or_else(missing)?;
                 let bad = || PRECONDITION_FAILED.because(format!("bad 'to' address string: {to}"));
                 let address = Address::parse(to).ok_or_else(bad)?;
@@ -94,9 +114,19 @@ impl Publisher {
         };
         let mut message = convert::to_queues(sections)?;
         warn_of_reserved(&sections.annotations, queues);
-        let subject = || sections.properties.get(property::SUBJECT).as_text().cloned();
-        (message.exchange, message.routing_key) = (exchange, key.or_else(subject).unwrap_or_default());
-        if queues.publish(session, message, id.map(u64::from))?.is_some() {
+        let subject = || {
+            sections
+                .properties
+                .get(property::SUBJECT)
+                .as_text()
+                .cloned()
+        };
+        (message.exchange, message.routing_key) =
+            (exchange, key.or_else(subject).unwrap_or_default());
+        if queues
+            .publish(session, message, id.map(u64::from))?
+            .is_some()
+        {
             self.unrouted.extend(id);
         }
         Ok(())

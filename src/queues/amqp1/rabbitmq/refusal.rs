@@ -21,7 +21,10 @@ pub struct Refusal {
 
 impl From<Error> for Refusal {
     fn from(error: Error) -> Self {
-        Self { error, ends_session: false }
+        Self {
+            error,
+            ends_session: false,
+        }
     }
 }
 
@@ -32,13 +35,18 @@ impl From<tabmq_queues::Error> for Refusal {
             ErrorKind::AccessRefused => UNAUTHORIZED_ACCESS,
             ErrorKind::NotFound => NOT_FOUND,
             ErrorKind::Locked => Condition::new("resource-locked"),
-            ErrorKind::PreconditionFailed if error.text.starts_with("user_id ") => UNAUTHORIZED_ACCESS,
+            ErrorKind::PreconditionFailed if error.text.starts_with("user_id ") => {
+                UNAUTHORIZED_ACCESS
+            }
             ErrorKind::PreconditionFailed => PRECONDITION_FAILED,
             ErrorKind::Exhausted => Condition::RESOURCE_LIMIT_EXCEEDED,
             ErrorKind::NotAllowed => Condition::new("not-allowed"),
             ErrorKind::NotImplemented => Condition::NOT_IMPLEMENTED,
         };
-        Self { error: condition.because(error.text), ends_session }
+        Self {
+            error: condition.because(error.text),
+            ends_session,
+        }
     }
 }
 
@@ -49,5 +57,9 @@ pub fn lacks_permission(error: &tabmq_queues::Error) -> bool {
 
 /// For a queue of which it is enough that it exists, even if it is exclusive to another connection.
 pub fn unless_locked(error: tabmq_queues::Error) -> Result<(), tabmq_queues::Error> {
-    if error.kind == ErrorKind::Locked { Ok(()) } else { Err(error) }
+    if error.kind == ErrorKind::Locked {
+        Ok(())
+    } else {
+        Err(error)
+    }
 }

@@ -27,26 +27,58 @@ struct Rig {
 impl Rig {
     /// Its link 0 sends to the durable queue `q`.
     fn new() -> Self {
-        let mut rig =
-            Self::without_links(Limits::new(Default::default(), None, Some(Duration::from_secs(20))));
+        let mut rig = Self::without_links(Limits::new(
+            Default::default(),
+            None,
+            Some(Duration::from_secs(20)),
+        ));
         assert_eq!(rig.attach(0, false, "q"), ["attach", "flow 170"]);
         rig
     }
 
     fn without_links(limits: Limits) -> Self {
         let now = Instant(1_000_000);
-        let mut queues = Queues::new(now, Options { seed: 1, cache_bytes: 1 << 30 });
+        let mut queues = Queues::new(
+            now,
+            Options {
+                seed: 1,
+                cache_bytes: 1 << 30,
+            },
+        );
         queues.set_limits(limits);
         queues.loaded(now).expect("an empty journal loads");
         let connection = Connection::new(now, ID, "client -> rig".into(), false, &queues);
-        let mut rig = Self { now, queues, connection, is_committing: true, next_offset: 0, next_id: 0 };
+        let mut rig = Self {
+            now,
+            queues,
+            connection,
+            is_committing: true,
+            next_offset: 0,
+            next_id: 0,
+        };
         let mut bytes = frame::SASL_HEADER.to_vec();
-        frame::write(&mut bytes, 0, code::SASL_INIT, vec![Value::symbol("ANONYMOUS")], &[]);
+        frame::write(
+            &mut bytes,
+            0,
+            code::SASL_INIT,
+            vec![Value::symbol("ANONYMOUS")],
+            &[],
+        );
         bytes.extend(frame::HEADER);
         rig.connection.receive(now, &bytes, &mut rig.queues);
         rig.connection.take_bytes();
-        assert_eq!(rig.frame(code::OPEN, vec![Value::string("client")], &[]), ["open"]);
-        assert_eq!(rig.frame(code::BEGIN, vec![Null, Uint(0), Uint(u32::MAX), Uint(1000)], &[]), ["begin"]);
+        assert_eq!(
+            rig.frame(code::OPEN, vec![Value::string("client")], &[]),
+            ["open"]
+        );
+        assert_eq!(
+            rig.frame(
+                code::BEGIN,
+                vec![Null, Uint(0), Uint(u32::MAX), Uint(1000)],
+                &[]
+            ),
+            ["begin"]
+        );
         rig
     }
 
@@ -64,7 +96,13 @@ impl Rig {
 
     /// Both termini are durable, and have this address.
     fn attach(&mut self, handle: u32, is_receiver: bool, address: &str) -> Vec<String> {
-        let mut fields = vec![Value::string("link"), Uint(handle), Bool(is_receiver), Null, Null];
+        let mut fields = vec![
+            Value::string("link"),
+            Uint(handle),
+            Bool(is_receiver),
+            Null,
+            Null,
+        ];
         let terminus = |code| Value::composite(code, vec![Value::string(address), Uint(1)]);
         fields.extend([code::SOURCE, code::TARGET].map(terminus));
         fields.resize(13, Null);
@@ -79,16 +117,29 @@ impl Rig {
     }
 
     fn flow(&mut self, handle: u32, credit: u32) -> Vec<String> {
-        self.frame(code::FLOW, [0, u32::MAX, 0, 1000, handle, 0, credit].map(Uint).into(), &[])
+        self.frame(
+            code::FLOW,
+            [0, u32::MAX, 0, 1000, handle, 0, credit].map(Uint).into(),
+            &[],
+        )
     }
 
     fn transfer(&mut self, handle: u32, is_settled: bool, sections: &[Value]) {
         let mut payload = Vec::new();
-        sections.iter().for_each(|section| section.write(&mut payload));
+        sections
+            .iter()
+            .for_each(|section| section.write(&mut payload));
         let mut parts = payload.chunks(100_000).peekable();
         while let Some(part) = parts.next() {
             let has_more = Bool(parts.peek().is_some());
-            let fields = vec![Uint(handle), Uint(self.next_id), Null, Null, Bool(is_settled), has_more];
+            let fields = vec![
+                Uint(handle),
+                Uint(self.next_id),
+                Null,
+                Null,
+                Bool(is_settled),
+                has_more,
+            ];
             self.write(code::TRANSFER, fields, part);
         }
         self.next_id += 1;
@@ -97,7 +148,11 @@ impl Rig {
     /// A durable message of this many bytes.
     fn publish(&mut self, bytes: usize) -> Vec<String> {
         let data = Value::described(code::DATA, Value::Binary(vec![0; bytes].into()));
-        self.transfer(0, false, &[Value::composite(code::HEADER, vec![Bool(true)]), data]);
+        self.transfer(
+            0,
+            false,
+            &[Value::composite(code::HEADER, vec![Bool(true)]), data],
+        );
         self.read()
     }
 
@@ -116,16 +171,25 @@ impl Rig {
     fn ask_with(&mut self, method: &str, path: &str, body: Vec<(Value, Value)>) {
         let properties = vec![Null, Null, Value::string(path), Value::string(method)];
         let body = Value::described(code::VALUE, Value::Map(body));
-        self.transfer(2, true, &[body, Value::composite(code::PROPERTIES, properties)]);
+        self.transfer(
+            2,
+            true,
+            &[body, Value::composite(code::PROPERTIES, properties)],
+        );
     }
 
     fn accept(&mut self, id: u32) -> Vec<String> {
         let accepted = Value::composite(code::ACCEPTED, Vec::new());
-        self.frame(code::DISPOSITION, vec![Bool(true), Uint(id), Null, Bool(true), accepted], &[])
+        self.frame(
+            code::DISPOSITION,
+            vec![Bool(true), Uint(id), Null, Bool(true), accepted],
+            &[],
+        )
     }
 
     fn block(&mut self, is_blocked: bool, is_alarm: bool) -> Vec<String> {
-        self.connection.set_blocked(self.now, is_blocked, is_alarm, &mut self.queues);
+        self.connection
+            .set_blocked(self.now, is_blocked, is_alarm, &mut self.queues);
         self.run();
         self.read()
     }
@@ -153,7 +217,11 @@ impl Rig {
             } else if let Some(TopicRequest::List { id }) = self.queues.pop_topic_request() {
                 self.queues.set_topics(vec![("new-topic".into(), 0)]);
                 self.queues.topic_done(id, Ok(false));
-            } else if let Some(batch) = self.is_committing.then(|| self.queues.take_batch()).flatten() {
+            } else if let Some(batch) = self
+                .is_committing
+                .then(|| self.queues.take_batch())
+                .flatten()
+            {
                 self.queues.committed(self.next_offset);
                 self.next_offset += batch.len() as i64;
             } else {
@@ -164,7 +232,10 @@ impl Rig {
 
     /// The ready and the unacknowledged messages of `q`.
     fn counts(&self) -> (u64, u64) {
-        self.queues.queue("/", "q").map(|queue| (queue.ready, queue.unacked)).expect("q exists")
+        self.queues
+            .queue("/", "q")
+            .map(|queue| (queue.ready, queue.unacked))
+            .expect("q exists")
     }
 
     /// A line for each frame of the server.
@@ -175,7 +246,9 @@ impl Rig {
             None => String::new(),
         };
         while let Some(length) = frame::measure(&bytes).unwrap() {
-            let Some(frame) = frame::read(&bytes.split_to(length)).unwrap() else { continue };
+            let Some(frame) = frame::read(&bytes.split_to(length)).unwrap() else {
+                continue;
+            };
             let fields = &frame.performative;
             lines.push(match fields.code {
                 code::OPEN => "open".into(),
@@ -184,10 +257,21 @@ impl Rig {
                 code::FLOW => format!("flow {}", fields.required(6).unwrap()),
                 code::TRANSFER => {
                     let message = Sections::read(frame.payload).unwrap();
-                    message.properties.get(property::SUBJECT).as_str().unwrap_or("message").into()
+                    message
+                        .properties
+                        .get(property::SUBJECT)
+                        .as_str()
+                        .unwrap_or("message")
+                        .into()
                 }
-                code::DISPOSITION if *fields.get(4) == Value::composite(code::ACCEPTED, Vec::new()) => {
-                    format!("accepted {} to {}", fields.required(1).unwrap(), fields.required(2).unwrap())
+                code::DISPOSITION
+                    if *fields.get(4) == Value::composite(code::ACCEPTED, Vec::new()) =>
+                {
+                    format!(
+                        "accepted {} to {}",
+                        fields.required(1).unwrap(),
+                        fields.required(2).unwrap()
+                    )
                 }
                 code::DETACH => format!("detach{}", condition(fields.get(2))),
                 code::END => format!("end{}", condition(fields.get(0))),
@@ -214,7 +298,13 @@ fn nothing_is_answered_before_its_commit() {
     assert_eq!(rig.commit(), ["201", "200"]);
 
     rig.is_committing = false;
-    assert_eq!([rig.attach(4, true, "created"), rig.attach(5, false, "/queues/created")], [NOTHING; 2]);
+    assert_eq!(
+        [
+            rig.attach(4, true, "created"),
+            rig.attach(5, false, "/queues/created")
+        ],
+        [NOTHING; 2]
+    );
     assert_eq!(rig.commit(), ["attach", "attach", "flow 170"]);
 }
 
@@ -226,7 +316,14 @@ fn the_answer_to_a_deletion_precedes_the_detach_of_the_queues_links() {
     rig.is_committing = false;
     rig.ask("DELETE", "/queues/q");
     assert_eq!(rig.read(), NOTHING);
-    assert_eq!(rig.commit(), ["200", "detach amqp:resource-deleted", "detach amqp:resource-deleted"]);
+    assert_eq!(
+        rig.commit(),
+        [
+            "200",
+            "detach amqp:resource-deleted",
+            "detach amqp:resource-deleted"
+        ]
+    );
 }
 
 #[test]
@@ -253,7 +350,10 @@ fn a_senders_detach_follows_its_outcomes() {
     let mut rig = Rig::new();
     rig.is_committing = false;
     rig.publish(1);
-    assert_eq!(rig.frame(code::DETACH, vec![Uint(0), Bool(true)], &[]), NOTHING);
+    assert_eq!(
+        rig.frame(code::DETACH, vec![Uint(0), Bool(true)], &[]),
+        NOTHING
+    );
     assert_eq!(rig.commit(), ["accepted 0 to 0", "detach"]);
     assert_eq!(rig.queues.sessions(ID).count(), 0);
 }
@@ -264,7 +364,10 @@ fn an_alarm_withholds_credit_while_acks_and_management_go_on() {
     rig.block(true, true);
     let answers: Vec<_> = (0..170).flat_map(|_| rig.publish(1)).collect();
     assert!(answers.iter().all(|line| line.starts_with("accepted")) && rig.connection.is_held_up());
-    assert_eq!((rig.consume(1), rig.accept(0), rig.counts()), (vec!["message".into()], vec![], (169, 0)));
+    assert_eq!(
+        (rig.consume(1), rig.accept(0), rig.counts()),
+        (vec!["message".into()], vec![], (169, 0))
+    );
     rig.manage(1);
     rig.ask("DELETE", "/queues/q/messages");
     assert_eq!((rig.read(), rig.counts()), (vec!["200".into()], (0, 0)));
@@ -280,7 +383,11 @@ fn a_block_bounds_what_the_remaining_credit_brings_in() {
         (0..taken).for_each(|_| drop(rig.publish(bytes)));
         (taken..4).for_each(|_| drop(rig.publish(1)));
         assert_eq!(
-            (rig.counts().0, rig.connection.take_read(), rig.connection.is_held_up()),
+            (
+                rig.counts().0,
+                rig.connection.take_read(),
+                rig.connection.is_held_up()
+            ),
             (taken, 0, true)
         );
         // The server does not listen, so it can't blame the client for its silence.
@@ -309,7 +416,10 @@ fn the_hosts_limits_apply() {
     let mut rig = Rig::without_links(Limits::new(Default::default(), Some(1000), None));
     rig.attach(0, false, "q");
     assert_eq!(rig.publish(900), ["accepted 0 to 0"]);
-    assert_eq!(rig.publish(1000), ["detach amqp:link:message-size-exceeded"]);
+    assert_eq!(
+        rig.publish(1000),
+        ["detach amqp:link:message-size-exceeded"]
+    );
 }
 
 #[test]
@@ -317,12 +427,24 @@ fn a_settled_message_that_its_receiver_cannot_take_is_dropped_with_a_warning() {
     let mut rig = Rig::new();
     rig.publish(1000);
     let source = Value::composite(code::SOURCE, vec![Value::string("/queues/q")]);
-    let mut attach = vec![Value::string("small"), Uint(1), Bool(true), Value::Ubyte(1), Null, source];
+    let mut attach = vec![
+        Value::string("small"),
+        Uint(1),
+        Bool(true),
+        Value::Ubyte(1),
+        Null,
+        source,
+    ];
     attach.resize(10, Null);
     attach.push(Value::Ulong(500));
     rig.frame(code::ATTACH, attach, &[]);
     assert_eq!(rig.flow(1, 1), ["detach amqp:link:message-size-exceeded"]);
-    assert!(rig.queues.warnings().iter().any(|text| text.starts_with("dropped a message")));
+    assert!(
+        rig.queues
+            .warnings()
+            .iter()
+            .any(|text| text.starts_with("dropped a message"))
+    );
 }
 
 #[test]
@@ -349,7 +471,10 @@ fn a_bad_message_ends_only_its_link() {
     rig.publish(1);
     rig.transfer(0, false, &[Value::string("no section")]);
     assert_eq!(rig.read(), ["detach amqp:decode-error"]);
-    assert_eq!((rig.publish(1), rig.consume(9)), (vec![], vec!["message".into()]));
+    assert_eq!(
+        (rig.publish(1), rig.consume(9)),
+        (vec![], vec!["message".into()])
+    );
     rig.manage(1);
     rig.ask("PUT", "/auth/tokens");
     assert_eq!(rig.read(), ["400"]);
@@ -363,10 +488,17 @@ fn arguments_that_a_table_cannot_hold_are_refused() {
     for (arguments, status) in [
         (map(&"n".repeat(256), Null), "400"),
         (map("n", Value::Char(65)), "400"),
-        (map("n", Value::List(vec![map("m", Value::Char(65))])), "400"),
+        (
+            map("n", Value::List(vec![map("m", Value::Char(65))])),
+            "400",
+        ),
         (map("n", Value::List(vec![map("m", Uint(65))])), "201"),
     ] {
-        rig.ask_with("PUT", "/queues/new", vec![(Value::string("arguments"), arguments)]);
+        rig.ask_with(
+            "PUT",
+            "/queues/new",
+            vec![(Value::string("arguments"), arguments)],
+        );
         assert_eq!(rig.commit(), [status]);
     }
 }
@@ -374,7 +506,10 @@ fn arguments_that_a_table_cannot_hold_are_refused() {
 #[test]
 fn a_topic_that_was_just_made_is_found() {
     let mut rig = Rig::new();
-    assert_eq!(rig.attach(1, false, "/queues/new-topic"), ["attach", "flow 170"]);
+    assert_eq!(
+        rig.attach(1, false, "/queues/new-topic"),
+        ["attach", "flow 170"]
+    );
     let mut rig = Rig::new();
     rig.manage(2);
     rig.ask("GET", "/queues/new-topic");
@@ -398,7 +533,21 @@ fn the_pages_traffic_counts_the_client() {
     rig.publish(1);
     rig.consume(1);
     rig.accept(0);
-    let client = rig.queues.recording().and_then(|it| it.clients().get(ID)).expect("it is recorded");
-    assert_eq!((client.party.protocol, client.party.is_jms), (Some("AMQP 1-0"), false));
-    assert_eq!([client.counts.published, client.counts.delivered, client.counts.acked], [1; 3]);
+    let client = rig
+        .queues
+        .recording()
+        .and_then(|it| it.clients().get(ID))
+        .expect("it is recorded");
+    assert_eq!(
+        (client.party.protocol, client.party.is_jms),
+        (Some("AMQP 1-0"), false)
+    );
+    assert_eq!(
+        [
+            client.counts.published,
+            client.counts.delivered,
+            client.counts.acked
+        ],
+        [1; 3]
+    );
 }

@@ -49,5 +49,8 @@ codes! {
 
 pub(super) fn of_symbol(symbol: &[u8]) -> Option<u64> {
     let name = symbol.strip_prefix(b"amqp:")?;
-    SYMBOLS.iter().find(|(known, _)| known.as_bytes() == name).map(|(_, code)| (*code).into())
+    SYMBOLS
+        .iter()
+        .find(|(known, _)| known.as_bytes() == name)
+        .map(|(_, code)| (*code).into())
 }

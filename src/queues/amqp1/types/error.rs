@@ -35,7 +35,11 @@ impl Condition {
     }
 
     pub fn because(self, description: impl Into<String>) -> Error {
-        Error { condition: self, description: description.into(), info: Vec::new() }
+        Error {
+            condition: self,
+            description: description.into(),
+            info: Vec::new(),
+        }
     }
 }
 
@@ -50,7 +54,14 @@ impl Error {
         // A description may quote a client's text, and the frame must fit the smallest limit.
         let description = &self.description[..self.description.floor_char_boundary(400)];
         let condition = Value::symbol(["amqp:", self.condition.0].concat());
-        let info = if self.info.is_empty() { Value::Null } else { Value::Map(self.info.clone()) };
-        Value::composite(code::ERROR, vec![condition, Value::string(description), info])
+        let info = if self.info.is_empty() {
+            Value::Null
+        } else {
+            Value::Map(self.info.clone())
+        };
+        Value::composite(
+            code::ERROR,
+            vec![condition, Value::string(description), info],
+        )
     }
 }

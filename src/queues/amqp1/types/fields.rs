@@ -17,7 +17,10 @@ pub struct Fields {
 impl Fields {
     /// A list without fields.
     pub fn new(code: u64) -> Self {
-        Self { code, values: Vec::new() }
+        Self {
+            code,
+            values: Vec::new(),
+        }
     }
 
     /// `None` for null.
@@ -45,12 +48,16 @@ impl Fields {
 
     /// Leaves null in the field's place.
     pub fn take(&mut self, index: usize) -> Value {
-        self.values.get_mut(index).map(std::mem::take).unwrap_or_default()
+        self.values
+            .get_mut(index)
+            .map(std::mem::take)
+            .unwrap_or_default()
     }
 
     /// Replaces the field at this index.
     pub fn set(&mut self, index: usize, value: Value) {
-        self.values.resize(self.values.len().max(index + 1), Value::Null);
+        self.values
+            .resize(self.values.len().max(index + 1), Value::Null);
         self.values[index] = value;
     }
 
@@ -73,7 +80,10 @@ impl Fields {
 
     /// As `number`, for a mandatory field.
     pub fn required(&self, index: usize) -> Result<u32, Error> {
-        let number = self.get(index).as_integer().and_then(|number| number.try_into().ok());
+        let number = self
+            .get(index)
+            .as_integer()
+            .and_then(|number| number.try_into().ok());
         number.ok_or_else(|| self.wrong(index, "an unsigned integer"))
     }
 
@@ -81,7 +91,10 @@ impl Fields {
     pub fn text(&self, index: usize) -> Result<Option<&str>, Error> {
         match self.get(index) {
             Value::Null => Ok(None),
-            value => value.as_str().map(Some).ok_or_else(|| self.wrong(index, "a string in UTF-8")),
+            value => value
+                .as_str()
+                .map(Some)
+                .ok_or_else(|| self.wrong(index, "a string in UTF-8")),
         }
     }
 
@@ -95,7 +108,11 @@ impl Fields {
     }
 
     fn wrong(&self, index: usize, expected: &str) -> Error {
-        let text = format!("field {} of the list {:#x} must be {expected}", index + 1, self.code);
+        let text = format!(
+            "field {} of the list {:#x} must be {expected}",
+            index + 1,
+            self.code
+        );
         Condition::DECODE_ERROR.because(text)
     }
 }

@@ -21,11 +21,24 @@ pub struct Reader<'a> {
 impl<'a> Reader<'a> {
     /// A reader at the first byte.
     pub fn new(bytes: &'a Bytes) -> Self {
-        Self::with_limit(bytes, bytes.len().saturating_mul(2).saturating_add(256).min(VALUES_MAX))
+        Self::with_limit(
+            bytes,
+            bytes
+                .len()
+                .saturating_mul(2)
+                .saturating_add(256)
+                .min(VALUES_MAX),
+        )
     }
 
     pub(crate) fn with_limit(bytes: &'a Bytes, values_max: usize) -> Self {
-        Self { bytes, position: 0, end: bytes.len(), values: 0, values_max }
+        Self {
+            bytes,
+            position: 0,
+            end: bytes.len(),
+            values: 0,
+            values_max,
+        }
     }
 
     /// The number of bytes that were read.
@@ -103,7 +116,9 @@ impl<'a> Reader<'a> {
         let mut descriptors = Vec::new();
         loop {
             if depth + descriptors.len() > DEPTH_MAX {
-                return Err(broken(&format!("values are nested more than {DEPTH_MAX} deep")));
+                return Err(broken(&format!(
+                    "values are nested more than {DEPTH_MAX} deep"
+                )));
             }
             match self.byte()? {
                 0 => descriptors.push(self.plain()?),
@@ -120,7 +135,10 @@ impl<'a> Reader<'a> {
     fn element(&mut self, descriptors: &[Value], format: u8, depth: usize) -> Result<Value, Error> {
         self.values += 1 + descriptors.len();
         if self.values > self.values_max {
-            return Err(broken(&format!("there are more than {} values", self.values_max)));
+            return Err(broken(&format!(
+                "there are more than {} values",
+                self.values_max
+            )));
         }
         let mut value = match format {
             0xc0.. => self.compound(format, depth + descriptors.len() + 1)?,
@@ -204,7 +222,9 @@ impl<'a> Reader<'a> {
 }
 
 fn big_endian(bytes: &[u8]) -> u64 {
-    bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))
+    bytes
+        .iter()
+        .fold(0, |number, byte| number << 8 | u64::from(*byte))
 }
 
 fn broken(text: &str) -> Error {

@@ -36,7 +36,11 @@ fn scalars() -> impl Strategy<Value = Vec<Value>> {
         8 => Value::Long(number),
         9 => Value::Float(number as f32 / 3.0),
         10 => Value::Double(number as f64 / 3.0),
-        11..=13 => Value::Decimal(i128::from(number).to_le_bytes()[..4 << (kind - 11)].to_vec().into()),
+        11..=13 => Value::Decimal(
+            i128::from(number).to_le_bytes()[..4 << (kind - 11)]
+                .to_vec()
+                .into(),
+        ),
         14 => Value::Char(letter.into()),
         15 => Value::Timestamp(number),
         16 => Value::Uuid(i128::from(number).to_le_bytes()),
@@ -57,12 +61,16 @@ fn value() -> impl Strategy<Value = Value> {
         4 => scalars().prop_map(Value::Array),
     ];
     leaf.prop_recursive(3, 20, 4, |inner| {
-        let descriptor =
-            prop_oneof![number().prop_map(|it| Value::Ulong(it as u64)), bytes().prop_map(Value::Symbol)];
+        let descriptor = prop_oneof![
+            number().prop_map(|it| Value::Ulong(it as u64)),
+            bytes().prop_map(Value::Symbol)
+        ];
         prop_oneof![
             vec(inner.clone(), 0..4).prop_map(Value::List),
             btree_map(bytes(), inner.clone(), 0..4).prop_map(|all| Value::Map(
-                all.into_iter().map(|(key, it)| (Value::Symbol(key), it)).collect()
+                all.into_iter()
+                    .map(|(key, it)| (Value::Symbol(key), it))
+                    .collect()
             )),
             (descriptor, inner).prop_map(|both| Value::Described(Box::new(both))),
         ]
@@ -94,14 +102,21 @@ fn peer(value: &Value) -> Peer {
         Value::String(it) => Peer::String(text(it)),
         Value::Symbol(it) => Peer::Symbol(Symbol::from(text(it))),
         Value::List(all) => Peer::List(all.iter().map(peer).collect()),
-        Value::Map(all) => Peer::Map(all.iter().map(|(key, value)| (peer(key), peer(value))).collect()),
+        Value::Map(all) => Peer::Map(
+            all.iter()
+                .map(|(key, value)| (peer(key), peer(value)))
+                .collect(),
+        ),
         Value::Array(all) => Peer::Array(Array(all.iter().map(peer).collect())),
         Value::Described(both) => {
             let descriptor = match peer(&both.0) {
                 Peer::Symbol(name) => Descriptor::Name(name),
                 _ => Descriptor::Code(both.0.as_code().unwrap()),
             };
-            Peer::Described(Box::new(Described { descriptor, value: peer(&both.1) }))
+            Peer::Described(Box::new(Described {
+                descriptor,
+                value: peer(&both.1),
+            }))
         }
     }
 }

@@ -53,7 +53,11 @@ impl Value {
 
     /// An array of symbols, or null for none.
     pub fn symbols(names: &[&str]) -> Self {
-        if names.is_empty() { Self::Null } else { Self::Array(names.iter().map(Self::symbol).collect()) }
+        if names.is_empty() {
+            Self::Null
+        } else {
+            Self::Array(names.iter().map(Self::symbol).collect())
+        }
     }
 
     /// A value with a descriptor from `code`.
@@ -86,7 +90,11 @@ impl Value {
 
     /// The bytes of a string or a symbol.
     pub fn as_text(&self) -> Option<&Bytes> {
-        if let Self::String(text) | Self::Symbol(text) = self { Some(text) } else { None }
+        if let Self::String(text) | Self::Symbol(text) = self {
+            Some(text)
+        } else {
+            None
+        }
     }
 
     /// A string or a symbol, if it is UTF-8.
@@ -96,12 +104,19 @@ impl Value {
 
     /// The entries of a map. Other values have none.
     pub fn entries(&self) -> &[(Self, Self)] {
-        if let Self::Map(entries) = self { entries } else { &[] }
+        if let Self::Map(entries) = self {
+            entries
+        } else {
+            &[]
+        }
     }
 
     /// A map's first value whose key is this string or symbol.
     pub fn get(&self, key: &str) -> Option<&Self> {
-        let found = self.entries().iter().find(|(name, _)| name.as_text().is_some_and(|name| name == key));
+        let found = self
+            .entries()
+            .iter()
+            .find(|(name, _)| name.as_text().is_some_and(|name| name == key));
         found.map(|(_, value)| value)
     }
 

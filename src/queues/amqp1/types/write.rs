@@ -10,7 +10,9 @@ impl Value {
             Self::Uint(number @ ..=0xff) => to.extend_from_slice(&[0x52, *number as u8]),
             Self::Ulong(number @ ..=0xff) => to.extend_from_slice(&[0x53, *number as u8]),
             Self::List(items) if items.is_empty() => to.push(0x45),
-            Self::Binary(bytes) | Self::String(bytes) | Self::Symbol(bytes) if bytes.len() <= 0xff => {
+            Self::Binary(bytes) | Self::String(bytes) | Self::Symbol(bytes)
+                if bytes.len() <= 0xff =>
+            {
                 to.extend_from_slice(&[self.wide_format() - 0x10, bytes.len() as u8]);
                 to.extend_from_slice(bytes);
             }
@@ -85,11 +87,14 @@ impl Value {
     }
 
     fn write_sized(&self, to: &mut Vec<u8>) {
-        let count = |to: &mut Vec<u8>, count: usize| to.extend_from_slice(&(count as u32).to_be_bytes());
+        let count =
+            |to: &mut Vec<u8>, count: usize| to.extend_from_slice(&(count as u32).to_be_bytes());
         count(to, 0);
         let start = to.len();
         match self {
-            Self::Binary(bytes) | Self::String(bytes) | Self::Symbol(bytes) => to.extend_from_slice(bytes),
+            Self::Binary(bytes) | Self::String(bytes) | Self::Symbol(bytes) => {
+                to.extend_from_slice(bytes)
+            }
             Self::List(items) => {
                 count(to, items.len());
                 items.iter().for_each(|item| item.write(to));
@@ -104,7 +109,10 @@ impl Value {
             Self::Array(items) => {
                 count(to, items.len());
                 // Clients cast an empty array too, and those in frames are of symbols.
-                items.first().unwrap_or(&Self::symbol("")).write_constructor(to);
+                items
+                    .first()
+                    .unwrap_or(&Self::symbol(""))
+                    .write_constructor(to);
                 items.iter().for_each(|item| item.write_content(to));
             }
             _ => {}

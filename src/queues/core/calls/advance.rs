@@ -29,7 +29,8 @@ impl Advancing for Queues {
     fn step_towards(&mut self, ahead: Duration) -> bool {
         let mut next = NEVER;
         for queue in self.queues.values() {
-            if !queue.leaving.is_empty() || queue.dead.window.iter().any(|letter| letter.is_leased) {
+            if !queue.leaving.is_empty() || queue.dead.window.iter().any(|letter| letter.is_leased)
+            {
                 return false;
             }
             next = next.min(queue.deadline(self.skew));
@@ -51,7 +52,10 @@ impl Advancing for Queues {
         for queue in self.queues.values_mut() {
             queue.used_at = queue.used_at - step;
             queue.selection.rests_until = queue.selection.rests_until - step;
-            queue.job_pause.iter_mut().for_each(|pause| pause.shorten(step));
+            queue
+                .job_pause
+                .iter_mut()
+                .for_each(|pause| pause.shorten(step));
         }
         self.set_ahead(self.ahead + step);
         self.run();
@@ -69,7 +73,11 @@ impl Queues {
     /// True while the server itself has a message on its way to the next queue or stream.
     fn is_passing_on(&self) -> bool {
         !self.agenda.deferred.is_empty()
-            || self.topics.appending.values().any(|it| it.origin.is_some() || it.held_letter.is_some())
+            || self
+                .topics
+                .appending
+                .values()
+                .any(|it| it.origin.is_some() || it.held_letter.is_some())
             || self
                 .sessions
                 .iter()

@@ -37,14 +37,21 @@ enum Attempt {
 impl Queues {
     /// The number of dead letters that a queue holds for their targets, and the bytes of their bodies.
     pub fn held_dead_letters(&self, vhost: &str, queue: &str) -> (u64, u64) {
-        self.lookup(vhost, queue).map_or((0, 0), |queue| (queue.dead.count(), queue.dead.bytes))
+        self.lookup(vhost, queue)
+            .map_or((0, 0), |queue| (queue.dead.count(), queue.dead.bytes))
     }
 
     /// Takes over the entries that have died, and forwards as many letters as their targets take.
     pub(super) fn forward_dead_letters(&mut self, id: QueueId) {
-        let Some(queue) = self.queues.get_mut(&id) else { return };
-        while let Some(&Leaving { entry, reason: Some(reason), is_leased, has_waited }) =
-            queue.leaving.front()
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
+        while let Some(&Leaving {
+            entry,
+            reason: Some(reason),
+            is_leased,
+            has_waited,
+        }) = queue.leaving.front()
         {
             queue.leaving.pop_front();
             queue.selection.causes.remove(&entry.message);
@@ -56,9 +63,14 @@ impl Queues {
                 self.store.write_death(id, entry, Some(reason));
             }
         }
-        let (mut earlier, mut window) = (std::mem::take(&mut queue.dead.window).into_iter(), Vec::new());
+        let (mut earlier, mut window) = (
+            std::mem::take(&mut queue.dead.window).into_iter(),
+            Vec::new(),
+        );
         while window.len() < WINDOW
-            && let Some(mut letter) = earlier.next().or_else(|| self.queues.get_mut(&id)?.dead.pop_backlog())
+            && let Some(mut letter) = earlier
+                .next()
+                .or_else(|| self.queues.get_mut(&id)?.dead.pop_backlog())
         {
             match self.atomically(|queues| queues.attempt(id, &mut letter)) {
                 Attempt::Done => {}
@@ -71,8 +83,14 @@ impl Queues {
         }
         window.extend(earlier);
         if let Some(queue) = self.queues.get_mut(&id).filter(|_| !window.is_empty()) {
-            if let Some(at) = window.iter().map(|letter| letter.retry_at).filter(|at| *at > self.now).min() {
-                self.agenda.advance_timer(Timer::Queue(id), &mut queue.timer, at);
+            if let Some(at) = window
+                .iter()
+                .map(|letter| letter.retry_at)
+                .filter(|at| *at > self.now)
+                .min()
+            {
+                self.agenda
+                    .advance_timer(Timer::Queue(id), &mut queue.timer, at);
             }
             queue.dead.window = window;
             self.agenda.holding_dead_letters.insert(id);
@@ -83,7 +101,11 @@ impl Queues {
     pub(super) fn topology_changed(&mut self) {
         for id in std::mem::take(&mut self.agenda.holding_dead_letters) {
             if let Some(queue) = self.queues.get_mut(&id) {
-                queue.dead.window.iter_mut().for_each(|letter| letter.targets = None);
+                queue
+                    .dead
+                    .window
+                    .iter_mut()
+                    .for_each(|letter| letter.targets = None);
                 self.agenda.touch(queue);
             }
         }
@@ -109,7 +131,9 @@ impl Queues {
         stream: QueueId,
         refusal: Option<&String>,
     ) -> bool {
-        let Some(queue) = self.queues.get_mut(&id) else { return false };
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return false;
+        };
         let mut window = queue.dead.window.iter_mut();
         let Some(letter) = window.find(|it| it.entry.message == message && it.appending > 0) else {
             return false;
@@ -128,15 +152,26 @@ impl Queues {
 
     /// After a policy has ended `at-least-once`, each letter that no target has gets one last try. RabbitMQ deletes them all.
     pub(super) fn release_dead_letters(&mut self, id: QueueId) {
-        let Some(queue) = self.queues.get_mut(&id).filter(|queue| queue.dead.count() > 0) else { return };
+        let Some(queue) = self
+            .queues
+            .get_mut(&id)
+            .filter(|queue| queue.dead.count() > 0)
+        else {
+            return;
+        };
         let (mut dead, resource) = (std::mem::take(&mut queue.dead), queue.resource());
         let count = dead.count();
         let text = format_args!(
             "{resource} no longer has at-least-once dead-lettering. Its held dead letters ({count}) are dropped unless a target takes them now."
         );
-        self.warnings.add("queues that released dead letters", resource.to_string(), text);
-        for letter in
-            std::mem::take(&mut dead.window).into_iter().chain(std::iter::from_fn(|| dead.pop_backlog()))
+        self.warnings.add(
+            "queues that released dead letters",
+            resource.to_string(),
+            text,
+        );
+        for letter in std::mem::take(&mut dead.window)
+            .into_iter()
+            .chain(std::iter::from_fn(|| dead.pop_backlog()))
         {
             if letter.is_leased {
                 self.store.end_lease(letter.entry.message);
@@ -194,7 +229,11 @@ impl Queues {
 
     /// A letter's message, or how the attempt ends without it.
     fn read_letter(&mut self, id: QueueId, letter: &mut Letter) -> Result<Arc<Message>, Attempt> {
-        if let Some(queue) = self.queues.get_mut(&id).filter(|_| self.agenda.routed_on >= ROUTED_ON_MAX) {
+        if let Some(queue) = self
+            .queues
+            .get_mut(&id)
+            .filter(|_| self.agenda.routed_on >= ROUTED_ON_MAX)
+        {
             self.agenda.defer(queue);
             return Err(Attempt::Paused);
         }
@@ -216,15 +255,28 @@ impl Queues {
             self.discard(id, &letter.entry, DropReason::Lost);
             return Err(self.forget_letter(id, letter));
         };
-        let message = self.store.amendments.apply(id, letter.entry.message, message);
+        let message = self
+            .store
+            .amendments
+            .apply(id, letter.entry.message, message);
         letter.envelope.get_or_insert_with(|| {
-            self.store.detach(&Message { body: Bytes::new(), ..(*message).clone() }).0
+            self.store
+                .detach(&Message {
+                    body: Bytes::new(),
+                    ..(*message).clone()
+                })
+                .0
         });
         Ok(message)
     }
 
     /// The dead letter that a message becomes, and its route without the queues that would never admit it.
-    fn route_letter(&self, id: QueueId, letter: &Letter, old: &Message) -> Option<(Message, Route)> {
+    fn route_letter(
+        &self,
+        id: QueueId,
+        letter: &Letter,
+        old: &Message,
+    ) -> Option<(Message, Route)> {
         let queue = self.queues.get(&id)?;
         let death = Death {
             queue: &queue.name,
@@ -236,8 +288,12 @@ impl Queues {
         };
         let message = dead_letter_under(self.limits.version, old, death);
         let vhost = self.vhosts.get(&queue.vhost)?;
-        let mut route =
-            vhost.route(&message.exchange, &message, has_one_key(queue, letter), self.trace.is_watched());
+        let mut route = vhost.route(
+            &message.exchange,
+            &message,
+            has_one_key(queue, letter),
+            self.trace.is_watched(),
+        );
         // Copies that would multiply without bound are a cycle too.
         let multiplies = self.multiplies(&message, letter.entry.body_bytes as usize, &route.queues);
         route.queues.retain(|target| {
@@ -245,7 +301,11 @@ impl Queues {
                 let is_cycle = !target.is_delay() && is_cycle(&message, &target.name)
                     || multiplies && target.makes_dead_letters();
                 !is_cycle
-                    && target.selection.filter.as_ref().is_none_or(|it| it.admits(&message, None, &mut 0))
+                    && target
+                        .selection
+                        .filter
+                        .as_ref()
+                        .is_none_or(|it| it.admits(&message, None, &mut 0))
             })
         });
         Some((message, route))
@@ -254,8 +314,15 @@ impl Queues {
     /// The targets that lack the letter and can take it now, and whether there are others that can't.
     fn open_targets(&mut self, id: QueueId, letter: &Letter) -> (Vec<QueueId>, bool) {
         let (mut open, mut has_others) = (Vec::new(), false);
-        for target in letter.targets.iter().flatten().filter(|target| !letter.taken_by.contains(target)) {
-            let Some(target) = self.queues.get_mut(target) else { continue };
+        for target in letter
+            .targets
+            .iter()
+            .flatten()
+            .filter(|target| !letter.taken_by.contains(target))
+        {
+            let Some(target) = self.queues.get_mut(target) else {
+                continue;
+            };
             // The letter already counts towards the limit of its own queue.
             let is_full = target.id != id && target.refuses(letter.entry.body_bytes as usize);
             if is_full {
@@ -270,7 +337,13 @@ impl Queues {
         (open, has_others)
     }
 
-    fn place_letter(&mut self, id: QueueId, letter: &mut Letter, old: &Message, targets: Vec<QueueId>) {
+    fn place_letter(
+        &mut self,
+        id: QueueId,
+        letter: &mut Letter,
+        old: &Message,
+        targets: Vec<QueueId>,
+    ) {
         let (Some(queue), Some((message, mut route))) =
             (self.queues.get(&id), self.route_letter(id, letter, old))
         else {
@@ -294,7 +367,15 @@ impl Queues {
         let vhost = queue.vhost.clone();
         self.agenda.routed_on += targets.len() - 1;
         letter.taken_by.extend(&targets);
-        let placed = self.place(&vhost, &message, Route { queues: targets, ..route }, origin);
+        let placed = self.place(
+            &vhost,
+            &message,
+            Route {
+                queues: targets,
+                ..route
+            },
+            origin,
+        );
         if let Some(appending) = self.topics.appending.get_mut(&placed.id) {
             appending.held_letter = Some((id, cause));
             letter.appending += appending.left;
@@ -302,11 +383,18 @@ impl Queues {
     }
 
     fn warn_of_held(&mut self, id: QueueId, why: &str) {
-        let Some(queue) = self.queues.get_mut(&id).filter(|queue| !queue.dead.has_warned) else { return };
+        let Some(queue) = self
+            .queues
+            .get_mut(&id)
+            .filter(|queue| !queue.dead.has_warned)
+        else {
+            return;
+        };
         queue.dead.has_warned = true;
         let resource = queue.resource();
         let text = format_args!("{resource} holds dead letters, because {why}.");
-        self.warnings.add("queues that hold dead letters", resource.to_string(), text);
+        self.warnings
+            .add("queues that hold dead letters", resource.to_string(), text);
     }
 }
 

@@ -15,7 +15,10 @@ use crate::vhost::Exchange;
 use crate::{ConsumerSpec, Policy, QueueSettings, Queues, Table, Value};
 
 fn named(table: &Table) -> impl Iterator<Item = (Cow<'_, str>, &Value)> {
-    table.0.iter().map(|(name, value)| (String::from_utf8_lossy(name), value))
+    table
+        .0
+        .iter()
+        .map(|(name, value)| (String::from_utf8_lossy(name), value))
 }
 
 /// False for a value that passes RabbitMQ's checks, but can't be used.
@@ -24,9 +27,9 @@ fn is_usable(name: &str, value: &Value) -> bool {
     match (name, value) {
         ("x-delivery-limit", _) => value.as_integer().is_some(),
         ("x-consumer-timeout", _) => value.as_integer().is_some_and(|ms| ms >= 0),
-        ("x-stream-max-segment-size-bytes" | "stream-max-segment-size-bytes", _) => {
-            value.as_integer().is_some_and(|bytes| (1 << 20..1 << 31).contains(&bytes))
-        }
+        ("x-stream-max-segment-size-bytes" | "stream-max-segment-size-bytes", _) => value
+            .as_integer()
+            .is_some_and(|bytes| (1 << 20..1 << 31).contains(&bytes)),
         (SELECTOR, _) => value.as_str().is_some(),
         (FILTER, Value::Array(values)) => values.iter().all(is_text),
         (FILTER, _) => is_text(value),
@@ -37,7 +40,11 @@ fn is_usable(name: &str, value: &Value) -> bool {
 
 /// A setting's name as the user wrote it: that of the argument if there is one, or else the policy key.
 fn as_given<'a>(argument: &'a str, arguments: &Table) -> &'a str {
-    if arguments.get(argument).is_some() { argument } else { argument.trim_start_matches("x-") }
+    if arguments.get(argument).is_some() {
+        argument
+    } else {
+        argument.trim_start_matches("x-")
+    }
 }
 
 impl Queues {
@@ -49,7 +56,8 @@ impl Queues {
     /// Adds a warning, unless this subject has had one. `kind` is a plural noun, by which their number is bounded.
     #[doc(hidden)]
     pub fn warn(&mut self, kind: &'static str, subject: &str, text: &str) {
-        self.warnings.add(kind, subject.into(), format_args!("{text}"));
+        self.warnings
+            .add(kind, subject.into(), format_args!("{text}"));
     }
 
     /// Warns if a setting is unknown, or never has an effect.
@@ -84,15 +92,24 @@ impl Queues {
     }
 
     /// A second declaration changes nothing, but only some arguments have to be equal.
-    pub(super) fn audit_redeclaration(&mut self, resource: Resource, current: Table, received: &Table) {
+    pub(super) fn audit_redeclaration(
+        &mut self,
+        resource: Resource,
+        current: Table,
+        received: &Table,
+    ) {
         let current = SortedMap::from_iter(current.0);
         for (name, value) in received.0.iter().filter(|(name, _)| name != "x-queue-type") {
-            if !current.get(name).is_some_and(|own| own.is_equivalent(value)) {
+            if !current
+                .get(name)
+                .is_some_and(|own| own.is_equivalent(value))
+            {
                 let name = String::from_utf8_lossy(name);
                 let text = format_args!(
                     "ignored '{name}' of {resource}. It keeps the arguments of its first declaration."
                 );
-                self.warnings.add("changed arguments", name.to_string(), text);
+                self.warnings
+                    .add("changed arguments", name.to_string(), text);
             }
         }
     }
@@ -109,8 +126,15 @@ impl Queues {
         }
     }
 
-    pub(super) fn audit_consumer(&mut self, id: QueueId, spec: &ConsumerSpec, asks_exclusive: bool) {
-        let Some(queue) = self.queues.get(&id) else { return };
+    pub(super) fn audit_consumer(
+        &mut self,
+        id: QueueId,
+        spec: &ConsumerSpec,
+        asks_exclusive: bool,
+    ) {
+        let Some(queue) = self.queues.get(&id) else {
+            return;
+        };
         let owner = format!("a consumer of {}", queue.resource());
         if asks_exclusive && !spec.exclusive {
             self.warnings.ignored(Place::Consumer, "exclusive", &owner);
@@ -122,39 +146,74 @@ impl Queues {
     }
 
     pub(super) fn audit_policy(&mut self, vhost: &str, name: &str, policy: &Policy) {
-        let (owner, apply_to) = (Resource { what: "policy", name, vhost }, &policy.apply_to);
+        let (owner, apply_to) = (
+            Resource {
+                what: "policy",
+                name,
+                vhost,
+            },
+            &policy.apply_to,
+        );
         for (key, value) in named(&policy.definition) {
-            let place = if key == "alternate-exchange" { Place::Exchange } else { Place::Queue };
+            let place = if key == "alternate-exchange" {
+                Place::Exchange
+            } else {
+                Place::Queue
+            };
             let fits_both = apply_to == "all" || key.starts_with("federation-");
             if fits_both || (apply_to == "exchanges") == (place == Place::Exchange) {
                 self.audit_value(place, &key, value, &owner);
             } else {
-                let text = format_args!("ignored '{key}' of {owner}. The policy applies only to {apply_to}.");
-                self.warnings.add("misplaced policy keys", key.to_string(), text);
+                let text = format_args!(
+                    "ignored '{key}' of {owner}. The policy applies only to {apply_to}."
+                );
+                self.warnings
+                    .add("misplaced policy keys", key.to_string(), text);
             }
         }
     }
 
     /// Warns of the policies whose patterns have reached the step limit.
     pub(super) fn audit_patterns(&mut self, vhost: &str) {
-        let policies = self.vhosts.get(vhost).into_iter().flat_map(|vhost| &vhost.policies);
+        let policies = self
+            .vhosts
+            .get(vhost)
+            .into_iter()
+            .flat_map(|vhost| &vhost.policies);
         for (name, _) in policies.filter(|(_, policy)| policy.take_given_up()) {
-            let owner = Resource { what: "policy", name, vhost };
-            let text =
-                format_args!("{owner} does not apply to names for which its pattern takes too many steps.");
-            self.warnings.add("costly patterns", owner.to_string(), text);
+            let owner = Resource {
+                what: "policy",
+                name,
+                vhost,
+            };
+            let text = format_args!(
+                "{owner} does not apply to names for which its pattern takes too many steps."
+            );
+            self.warnings
+                .add("costly patterns", owner.to_string(), text);
         }
     }
 
     /// Looks at a queue's arguments and policy together, and at the policies that its type has ruled out.
     pub(super) fn audit_queue(&mut self, id: QueueId) {
-        let Some(queue) = self.queues.get(&id).filter(|queue| queue.is_declared()) else { return };
-        let Some(vhost) = self.vhosts.get(&queue.vhost) else { return };
-        let (settings, arguments, resource) = (&queue.settings, &queue.spec.arguments, queue.resource());
-        let chosen = queue.policy.as_ref().and_then(|name| vhost.policies.get(name));
+        let Some(queue) = self.queues.get(&id).filter(|queue| queue.is_declared()) else {
+            return;
+        };
+        let Some(vhost) = self.vhosts.get(&queue.vhost) else {
+            return;
+        };
+        let (settings, arguments, resource) =
+            (&queue.settings, &queue.spec.arguments, queue.resource());
+        let chosen = queue
+            .policy
+            .as_ref()
+            .and_then(|name| vhost.policies.get(name));
         let asks = |key, word| chosen_text(settings.kind, key, arguments, chosen) == Some(word);
         for (name, is_ignored) in [
-            ("x-overflow", asks("overflow", "reject-publish-dlx") && settings.overflow == Overflow::DropHead),
+            (
+                "x-overflow",
+                asks("overflow", "reject-publish-dlx") && settings.overflow == Overflow::DropHead,
+            ),
             (
                 "x-dead-letter-strategy",
                 asks("dead-letter-strategy", "at-least-once") && !queue.dead.is_enabled,
@@ -165,19 +224,26 @@ impl Queues {
             ),
         ] {
             if is_ignored {
-                self.warnings.ignored(Place::Queue, as_given(name, arguments), &resource);
+                self.warnings
+                    .ignored(Place::Queue, as_given(name, arguments), &resource);
             }
         }
         let (target, kind) = (settings.kind.target(), settings.kind.as_str());
         if let Some(name) = &queue.policy
-            && chosen.is_some_and(|policy| policy.has_old_rules && policy.differed_for(target, arguments))
+            && chosen.is_some_and(|policy| {
+                policy.has_old_rules && policy.differed_for(target, arguments)
+            })
         {
             let text = format_args!(
                 "policy '{name}' applies to {resource} as it did in tabmq 0.3.0, so that no messages are dropped. RabbitMQ \
                  would apply it differently. Before you delete it, add one with a higher priority and only the keys of {kind} \
                  queues, and check that the queue uses it."
             );
-            self.warnings.add("old policies", format!("{kind} {} {name}", queue.vhost), text);
+            self.warnings.add(
+                "old policies",
+                format!("{kind} {} {name}", queue.vhost),
+                text,
+            );
         }
         for (name, policy) in &vhost.policies {
             if chosen.is_none_or(|chosen| policy.priority > chosen.priority)
@@ -188,7 +254,11 @@ impl Queues {
                 let text = format_args!(
                     "policy '{name}' does not apply to {resource}, because a {kind} queue does not support '{key}'."
                 );
-                self.warnings.add("skipped policies", format!("{kind} {} {name}", queue.vhost), text);
+                self.warnings.add(
+                    "skipped policies",
+                    format!("{kind} {} {name}", queue.vhost),
+                    text,
+                );
             }
         }
         self.audit_patterns(&queue.vhost.clone());
@@ -196,16 +266,30 @@ impl Queues {
 
     /// Warns of a stream's retention settings that differ from `applied`, since its topic exists already.
     pub(super) fn audit_retention(&mut self, id: QueueId, applied: &QueueSettings) {
-        let Some(queue) = self.queues.get(&id).filter(|it| it.settings.kind == QueueType::Stream) else {
+        let Some(queue) = self
+            .queues
+            .get(&id)
+            .filter(|it| it.settings.kind == QueueType::Stream)
+        else {
             return;
         };
         for (name, differs) in [
             ("x-max-age", queue.settings.max_age != applied.max_age),
-            ("x-max-length-bytes", queue.settings.max_bytes != applied.max_bytes),
-            ("x-stream-max-segment-size-bytes", queue.settings.segment_bytes != applied.segment_bytes),
+            (
+                "x-max-length-bytes",
+                queue.settings.max_bytes != applied.max_bytes,
+            ),
+            (
+                "x-stream-max-segment-size-bytes",
+                queue.settings.segment_bytes != applied.segment_bytes,
+            ),
         ] {
             if differs {
-                self.warnings.ignored(Place::Queue, as_given(name, &queue.spec.arguments), &queue.resource());
+                self.warnings.ignored(
+                    Place::Queue,
+                    as_given(name, &queue.spec.arguments),
+                    &queue.resource(),
+                );
             }
         }
     }

@@ -20,11 +20,19 @@ pub(super) const REPLY_TO: &str = "amq.rabbitmq.reply-to";
 const DEFINITION_BYTES_MAX: usize = 256 << 10;
 
 pub(super) fn queue_named<'a>(vhost: &'a str, name: &'a str) -> Resource<'a> {
-    Resource { what: "queue", name, vhost }
+    Resource {
+        what: "queue",
+        name,
+        vhost,
+    }
 }
 
 pub(super) fn exchange_named<'a>(vhost: &'a str, name: &'a str) -> Resource<'a> {
-    Resource { what: "exchange", name, vhost }
+    Resource {
+        what: "exchange",
+        name,
+        vhost,
+    }
 }
 
 pub(super) fn not_found(resource: Resource) -> Error {
@@ -45,16 +53,26 @@ pub(super) fn unsupported<T>(text: String) -> Result<T, Error> {
 
 /// A name without line breaks, which RabbitMQ removes too.
 pub(super) fn clean(name: &str) -> Cow<'_, str> {
-    if name.contains(['\r', '\n']) { name.replace(['\r', '\n'], "").into() } else { name.into() }
+    if name.contains(['\r', '\n']) {
+        name.replace(['\r', '\n'], "").into()
+    } else {
+        name.into()
+    }
 }
 
 pub(super) fn check_length(what: &str, name: &[u8]) -> Result<(), Error> {
-    if name.len() > 255 { refuse(format!("{what} is longer than 255 bytes")) } else { Ok(()) }
+    if name.len() > 255 {
+        refuse(format!("{what} is longer than 255 bytes"))
+    } else {
+        Ok(())
+    }
 }
 
 pub(super) fn check_size(definition: &[u8]) -> Result<(), Error> {
     if definition.len() > DEFINITION_BYTES_MAX {
-        return refuse(format!("a definition is larger than {DEFINITION_BYTES_MAX} bytes"));
+        return refuse(format!(
+            "a definition is larger than {DEFINITION_BYTES_MAX} bytes"
+        ));
     }
     Ok(())
 }
@@ -81,7 +99,11 @@ pub(super) fn detach(table: &Table) -> Result<Table, Error> {
 
 /// Refuses a queue that is exclusive to another connection.
 pub(super) fn check_owner(queue: &Queue, session: SessionId) -> Result<(), Error> {
-    if queue.owner.is_some_and(|owner| owner != session.connection) { Err(locked(queue)) } else { Ok(()) }
+    if queue.owner.is_some_and(|owner| owner != session.connection) {
+        Err(locked(queue))
+    } else {
+        Ok(())
+    }
 }
 
 pub(super) fn locked(queue: &Queue) -> Error {
@@ -93,7 +115,12 @@ pub(super) fn locked(queue: &Queue) -> Error {
 }
 
 impl Vhost {
-    pub(super) fn permit(&self, client: &Client, access: Access, resource: Resource) -> Result<(), Error> {
+    pub(super) fn permit(
+        &self,
+        client: &Client,
+        access: Access,
+        resource: Resource,
+    ) -> Result<(), Error> {
         let permission = || self.permissions.get(&client.user);
         if client.is_checked && !permission().is_some_and(|it| it.allows(access, resource.name)) {
             return Err(access.refused(resource.what, resource.name, resource.vhost, &client.user));
@@ -106,14 +133,19 @@ impl Queues {
     /// A session and its virtual host, which may have been deleted under it.
     pub(super) fn scope(&self, session: SessionId) -> Result<(&Session, &Vhost), Error> {
         let session = self.sessions.get(&session);
-        let session = session.ok_or_else(|| ErrorKind::NotAllowed.because("the session is not open"))?;
+        let session =
+            session.ok_or_else(|| ErrorKind::NotAllowed.because("the session is not open"))?;
         let name = &session.client.vhost;
-        Ok((session, self.vhosts.get(name).ok_or_else(|| no_vhost(name))?))
+        Ok((
+            session,
+            self.vhosts.get(name).ok_or_else(|| no_vhost(name))?,
+        ))
     }
 
     /// Like `scope`, for a call that goes on to change the state.
     pub(super) fn caller(&self, session: SessionId) -> Result<(Arc<Client>, &Vhost), Error> {
-        self.scope(session).map(|(session, vhost)| (session.client.clone(), vhost))
+        self.scope(session)
+            .map(|(session, vhost)| (session.client.clone(), vhost))
     }
 
     /// A queue that a client can name.
@@ -128,10 +160,17 @@ impl Queues {
         let name = clean(name);
         let resource = queue_named(&state.client.vhost, &name);
         vhost.permit(&state.client, Access::Read, resource)?;
-        let queue = self.lookup(resource.vhost, &name).ok_or_else(|| not_found(resource))?;
+        let queue = self
+            .lookup(resource.vhost, &name)
+            .ok_or_else(|| not_found(resource))?;
         check_owner(queue, session)?;
         // Within `/`, the declarer has passed the topic on, as with a binding. A right in another virtual host says nothing of topics.
-        if let Some(topic) = queue.settings.source_topic.as_ref().filter(|_| resource.vhost != "/") {
+        if let Some(topic) = queue
+            .settings
+            .source_topic
+            .as_ref()
+            .filter(|_| resource.vhost != "/")
+        {
             self.permit_topic(&state.client, topic)?;
         }
         Ok(queue)
@@ -158,18 +197,30 @@ impl Queues {
         let after = self.store.journal.mark();
         if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
             let may_overtake = self.store.journal.has_only_removals_after(before);
-            *if may_overtake { &mut session.acked } else { &mut session.written } = after;
+            *if may_overtake {
+                &mut session.acked
+            } else {
+                &mut session.written
+            } = after;
         }
     }
 
     /// Makes a change, for whose records the session's barriers wait.
-    pub(super) fn change<T>(&mut self, session: SessionId, change: impl FnOnce(&mut Self) -> T) -> T {
+    pub(super) fn change<T>(
+        &mut self,
+        session: SessionId,
+        change: impl FnOnce(&mut Self) -> T,
+    ) -> T {
         let before = self.store.journal.mark();
         let result = change(self);
         let after = self.store.journal.mark();
         if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
             let may_overtake = self.store.journal.has_only_removals_after(before);
-            *if may_overtake { &mut session.purged } else { &mut session.defined } = after;
+            *if may_overtake {
+                &mut session.purged
+            } else {
+                &mut session.defined
+            } = after;
         }
         self.run();
         result

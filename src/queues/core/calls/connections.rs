@@ -15,26 +15,38 @@ use crate::{Client, ConnectionId, Error, ErrorKind, Name, Queues, SessionId};
 
 /// The ids of all sessions that a connection can have.
 pub(super) fn sessions_of(connection: ConnectionId) -> RangeInclusive<SessionId> {
-    SessionId { connection, number: 0 }..=SessionId { connection, number: u32::MAX }
+    SessionId {
+        connection,
+        number: 0,
+    }..=SessionId {
+        connection,
+        number: u32::MAX,
+    }
 }
 
 impl Queues {
     /// True if this user exists and has this password.
     pub fn authenticate(&self, user: &str, password: &[u8]) -> bool {
         // As in RabbitMQ, where a user with an empty password can log in only with a certificate.
-        !password.is_empty() && self.users.get(user).is_some_and(|user| user.has_password(password))
+        !password.is_empty()
+            && self
+                .users
+                .get(user)
+                .is_some_and(|user| user.has_password(password))
     }
 
     /// Opens a connection. `NotAllowed` if the virtual host is missing or not the user's.
     pub fn connect(&mut self, connection: ConnectionId, mut client: Client) -> Result<(), Error> {
-        let Client { vhost: name, user, .. } = &client;
+        let Client {
+            vhost: name, user, ..
+        } = &client;
         let Some(vhost) = self.vhosts.get(name) else {
             return Err(ErrorKind::NotAllowed.because(format!("vhost {name} not found")));
         };
         if client.is_checked && !vhost.permissions.contains_key(user) {
-            return Err(
-                ErrorKind::NotAllowed.because(format!("access to vhost '{name}' refused for user '{user}'"))
-            );
+            return Err(ErrorKind::NotAllowed.because(format!(
+                "access to vhost '{name}' refused for user '{user}'"
+            )));
         }
         self.check_connect(connection, &client)?;
         client.properties = detach(&client.properties)?;
@@ -54,7 +66,9 @@ impl Queues {
 
     /// Closes its sessions and deletes its exclusive queues. An unknown connection is no error.
     pub fn disconnect(&mut self, connection: ConnectionId) {
-        let Some(state) = self.connections.remove(&connection) else { return };
+        let Some(state) = self.connections.remove(&connection) else {
+            return;
+        };
         self.churn.counts[Stat::ConnectionClosed] += u64::from(state.client.protocol.is_some());
         let date = self.date();
         if let Some(recording) = &mut self.trace.recording {
@@ -71,7 +85,9 @@ impl Queues {
 
     /// While false, the connection's consumers are passed over, because its client does not read.
     pub fn set_writable(&mut self, connection: ConnectionId, is_writable: bool) {
-        let Some(state) = self.connections.get_mut(&connection) else { return };
+        let Some(state) = self.connections.get_mut(&connection) else {
+            return;
+        };
         if std::mem::replace(&mut state.is_writable, is_writable) == is_writable {
             return;
         }
@@ -89,7 +105,8 @@ impl Queues {
         let serial = self.next_id();
         if let Some(connection) = self.connections.get(&session.connection) {
             self.sessions.entry(session).or_insert_with(|| {
-                self.churn.counts[Stat::SessionCreated] += u64::from(connection.client.protocol.is_some());
+                self.churn.counts[Stat::SessionCreated] +=
+                    u64::from(connection.client.protocol.is_some());
                 Box::new(Session::new(serial, connection))
             });
         }
@@ -103,19 +120,27 @@ impl Queues {
 
     /// `prefix` and 22 random characters.
     pub fn generate_name(&mut self, prefix: &str) -> Name {
-        const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+        const LETTERS: &[u8; 64] =
+            b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
         let random = (0..22).map(|_| char::from(LETTERS[self.rng.below(64) as usize]));
         prefix.chars().chain(random).collect::<String>().into()
     }
 
     fn session_ids(&self, connection: ConnectionId) -> Vec<SessionId> {
-        self.sessions.range(sessions_of(connection)).map(|(id, _)| *id).collect()
+        self.sessions
+            .range(sessions_of(connection))
+            .map(|(id, _)| *id)
+            .collect()
     }
 
     fn remove_session(&mut self, id: SessionId) {
-        let Some(mut session) = self.sessions.remove(&id) else { return };
+        let Some(mut session) = self.sessions.remove(&id) else {
+            return;
+        };
         self.count_closed(&session);
-        self.agenda.timers.remove(&(session.timer, Timer::Session(id)));
+        self.agenda
+            .timers
+            .remove(&(session.timer, Timer::Session(id)));
         let mut unsent = BTreeSet::new();
         for pending in &session.outputs {
             if let Pending::Delivery(outgoing) = pending {
@@ -126,7 +151,11 @@ impl Queues {
             }
         }
         let acked = self.take_late_acks(id);
-        for held in session.held.drain().filter(|_| !mutated(Mutation::NoRequeueOnClose)) {
+        for held in session
+            .held
+            .drain()
+            .filter(|_| !mutated(Mutation::NoRequeueOnClose))
+        {
             if acked.contains(&held.id) {
                 self.acknowledge(&held);
                 continue;

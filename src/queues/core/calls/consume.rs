@@ -12,7 +12,8 @@ use crate::session::{Consumer, ConsumerKind, Pending, Session};
 use crate::settings::{ConsumerSettings, QueueType};
 use crate::stats::Stat;
 use crate::{
-    Client, ConsumerId, ConsumerSpec, Error, ErrorKind, QueueSpec, Queues, ReaderId, SessionId, TopicRequest,
+    Client, ConsumerId, ConsumerSpec, Error, ErrorKind, QueueSpec, Queues, ReaderId, SessionId,
+    TopicRequest,
 };
 
 /// The most messages of one browse.
@@ -31,7 +32,15 @@ impl Queues {
         if queue == REPLY_TO {
             let queue = self.add_reply_queue(session, &spec)?;
             self.audit_consumer(queue, &spec, false);
-            return Ok(self.add_consumer(session, queue, ConsumerSpec { exclusive: false, ..spec }, 0));
+            return Ok(self.add_consumer(
+                session,
+                queue,
+                ConsumerSpec {
+                    exclusive: false,
+                    ..spec
+                },
+                0,
+            ));
         }
         let queue = self.readable(session, queue)?;
         let settings = ConsumerSettings::new(
@@ -84,7 +93,9 @@ impl Queues {
         let queue = self.readable(session, queue)?;
         let resource = queue.resource();
         if queue.topic().is_some() {
-            return unsupported(format!("basic.get not supported by stream queues {resource}"));
+            return unsupported(format!(
+                "basic.get not supported by stream queues {resource}"
+            ));
         }
         if queue.is_quorum() && queue.settings.single_active {
             return Err(ErrorKind::Locked.because(format!(
@@ -93,19 +104,29 @@ impl Queues {
             )));
         }
         let id = queue.id;
-        let Some(queue) = self.queues.get_mut(&id) else { return Ok(false) };
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return Ok(false);
+        };
         queue.used_at = self.now;
         self.agenda.touch(queue);
         let entry = queue.ready.first(|entry| self.store.can_deliver(entry));
 
         // A get through the management API has no protocol, and only looks. And no get may hide a cancelled consumer's work.
         let may_hide_work = queue.held.len() > 0
-            && queue.last_reader.as_ref().is_some_and(|it| !it.is_polling && it.session != session);
+            && queue
+                .last_reader
+                .as_ref()
+                .is_some_and(|it| !it.is_polling && it.session != session);
         if !may_hide_work
-            && let Some(state) = self.sessions.get(&session).filter(|state| state.client.protocol.is_some())
+            && let Some(state) = self
+                .sessions
+                .get(&session)
+                .filter(|state| state.client.protocol.is_some())
         {
-            let had_auto_acked =
-                queue.last_reader.as_ref().is_some_and(|it| it.session == session && it.has_auto_acked);
+            let had_auto_acked = queue
+                .last_reader
+                .as_ref()
+                .is_some_and(|it| it.session == session && it.has_auto_acked);
             queue.last_reader = Some(Box::new(LastReader {
                 client: state.client.clone(),
                 session,
@@ -127,16 +148,29 @@ impl Queues {
     }
 
     /// Shows ready messages, at most 10,000, and changes nothing. Returns how many `Output::Delivery` without a consumer will follow.
-    pub fn browse(&mut self, session: SessionId, queue: &str, skip: u64, count: u32) -> Result<u32, Error> {
+    pub fn browse(
+        &mut self,
+        session: SessionId,
+        queue: &str,
+        skip: u64,
+        count: u32,
+    ) -> Result<u32, Error> {
         let queue = self.readable(session, queue)?;
         if queue.topic().is_some() {
-            return unsupported(format!("browsing not supported by stream queues {}", queue.resource()));
+            return unsupported(format!(
+                "browsing not supported by stream queues {}",
+                queue.resource()
+            ));
         }
         let id = queue.id;
-        let (Some(queue), Some(state)) = (self.queues.get(&id), self.sessions.get_mut(&session)) else {
+        let (Some(queue), Some(state)) = (self.queues.get(&id), self.sessions.get_mut(&session))
+        else {
             return Ok(0);
         };
-        let entries = queue.ready.iter().skip(usize::try_from(skip).unwrap_or(usize::MAX));
+        let entries = queue
+            .ready
+            .iter()
+            .skip(usize::try_from(skip).unwrap_or(usize::MAX));
         let mut shown = 0;
         for entry in entries.take(count.min(BROWSE_MAX) as usize) {
             if !self.store.can_deliver(&entry) {
@@ -145,12 +179,17 @@ impl Queues {
             shown += 1;
             let remaining = queue.ready.len() - skip - u64::from(shown);
             let outgoing = outgoing(&mut self.store, queue, &entry, remaining);
-            self.agenda.send(session, state, Pending::Delivery(outgoing));
+            self.agenda
+                .send(session, state, Pending::Delivery(outgoing));
         }
         Ok(shown)
     }
 
-    fn add_reply_queue(&mut self, session: SessionId, spec: &ConsumerSpec) -> Result<QueueId, Error> {
+    fn add_reply_queue(
+        &mut self,
+        session: SessionId,
+        spec: &ConsumerSpec,
+    ) -> Result<QueueId, Error> {
         let (state, _) = self.scope(session)?;
         let client = state.client.clone();
         if state.reply_queue.is_some() {
@@ -159,11 +198,17 @@ impl Queues {
         if !spec.no_ack {
             return refuse("reply consumer cannot acknowledge");
         }
-        let (id, name) = (QueueId(self.next_id()), self.generate_name(&format!("{REPLY_TO}.")));
+        let (id, name) = (
+            QueueId(self.next_id()),
+            self.generate_name(&format!("{REPLY_TO}.")),
+        );
         if let Some(state) = self.sessions.get_mut(&session) {
             state.reply_queue = Some(name.clone());
         }
-        let spec = QueueSpec { auto_delete: true, ..QueueSpec::default() };
+        let spec = QueueSpec {
+            auto_delete: true,
+            ..QueueSpec::default()
+        };
         self.insert_queue(Queue::new(
             self.now,
             id,
@@ -184,23 +229,35 @@ impl Queues {
         priority: i64,
     ) -> ConsumerId {
         let id = ConsumerId(self.next_id());
-        if let (Some(session), Some(queue)) = (self.sessions.get_mut(&session), self.queues.get_mut(&queue)) {
+        if let (Some(session), Some(queue)) =
+            (self.sessions.get_mut(&session), self.queues.get_mut(&queue))
+        {
             session.consumers.insert(id);
             queue.consumers.insert(id);
             queue.expects_consumer = false;
             queue.has_exclusive_consumer = spec.exclusive;
         }
-        self.consumers.insert(id, Consumer::new(session, self.client_of(session), queue, spec, priority));
+        self.consumers.insert(
+            id,
+            Consumer::new(session, self.client_of(session), queue, spec, priority),
+        );
         id
     }
 
     pub(super) fn client_of(&self, session: SessionId) -> Arc<Client> {
-        self.sessions.get(&session).map(|session| session.client.clone()).unwrap_or_default()
+        self.sessions
+            .get(&session)
+            .map(|session| session.client.clone())
+            .unwrap_or_default()
     }
 
     pub(super) fn remove_consumer(&mut self, id: ConsumerId) {
-        let Some(consumer) = self.consumers.remove(&id) else { return };
-        let Some(queue) = self.queues.get_mut(&consumer.queue) else { return };
+        let Some(consumer) = self.consumers.remove(&id) else {
+            return;
+        };
+        let Some(queue) = self.queues.get_mut(&consumer.queue) else {
+            return;
+        };
         if let Some(session) = self.sessions.get_mut(&consumer.session) {
             session.consumers.remove(&id);
             session.passed_over.remove(&(consumer.served_at, id));
@@ -218,7 +275,11 @@ impl Queues {
             has_auto_acked: consumer.has_auto_acked(),
         }));
         queue.consumers.remove(&id);
-        if let Some(turns) = queue.turns.get_mut(&consumer.priority).filter(|_| consumer.has_turn) {
+        if let Some(turns) = queue
+            .turns
+            .get_mut(&consumer.priority)
+            .filter(|_| consumer.has_turn)
+        {
             turns.retain(|other| *other != id);
             if turns.is_empty() {
                 queue.turns.remove(&consumer.priority);
@@ -228,10 +289,14 @@ impl Queues {
         queue.used_at = self.now;
         self.agenda.touch(queue);
         if queue.topic().is_some() {
-            self.topics.requests.push_back(TopicRequest::Close(ReaderId(id.0)));
+            self.topics
+                .requests
+                .push_back(TopicRequest::Close(ReaderId(id.0)));
         }
         self.pass_on(id, &consumer);
-        let Some(queue) = self.queues.get(&consumer.queue) else { return };
+        let Some(queue) = self.queues.get(&consumer.queue) else {
+            return;
+        };
         match queue.consumers.first() {
             Some(&oldest) if queue.settings.single_active => self.offer(oldest),
             None if queue.spec.auto_delete => self.remove_queue(consumer.queue, None),
@@ -240,14 +305,22 @@ impl Queues {
     }
 }
 
-pub(super) fn check_consumer(queue: &Queue, session: &Session, spec: &ConsumerSpec) -> Result<(), Error> {
+pub(super) fn check_consumer(
+    queue: &Queue,
+    session: &Session,
+    spec: &ConsumerSpec,
+) -> Result<(), Error> {
     let resource = queue.resource();
     let needs_prefetch = queue.topic().is_some() && session.link.is_none();
     if needs_prefetch && spec.prefetch == 0 {
-        return refuse(format!("consumer prefetch count is not set for stream {resource}"));
+        return refuse(format!(
+            "consumer prefetch count is not set for stream {resource}"
+        ));
     }
     if needs_prefetch && spec.no_ack {
-        return unsupported(format!("automatic acknowledgement not supported by stream {resource}"));
+        return unsupported(format!(
+            "automatic acknowledgement not supported by stream {resource}"
+        ));
     }
     if queue.settings.kind != QueueType::Classic && session.prefetch > 0 {
         return unsupported(format!("{resource} does not support global qos"));

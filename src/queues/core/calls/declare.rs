@@ -3,8 +3,8 @@
 use tabmq_journal::streams::topic_of;
 
 use super::checks::{
-    REPLY_TO, check_new_name, check_owner, clean, detach, exchange_named, locked, not_found, queue_named,
-    refuse, unsupported,
+    REPLY_TO, check_new_name, check_owner, clean, detach, exchange_named, locked, not_found,
+    queue_named, refuse, unsupported,
 };
 use crate::access::Access;
 use crate::audit::Place;
@@ -17,8 +17,8 @@ use crate::state::Timer;
 use crate::stats::Stat;
 use crate::store::record;
 use crate::{
-    Declared, Destination, DropReason, Error, Name, Policy, QueueSettings, QueueSpec, Queues, SessionId,
-    Value,
+    Declared, Destination, DropReason, Error, Name, Policy, QueueSettings, QueueSpec, Queues,
+    SessionId, Value,
 };
 
 impl Queues {
@@ -35,7 +35,11 @@ impl Queues {
         if name.starts_with(REPLY_TO) {
             let exists = name == REPLY_TO || vhost.queues.contains_key(&*name);
             return exists
-                .then(|| Declared { name: (*name).into(), ready: 0, consumers: 1 })
+                .then(|| Declared {
+                    name: (*name).into(),
+                    ready: 0,
+                    consumers: 1,
+                })
                 .ok_or_else(missing);
         }
         let id = match spec {
@@ -51,8 +55,15 @@ impl Queues {
         self.churn.counts[Stat::QueueDeclared] += 1;
         let queue = &self.queues[&id];
         let (name, consumers) = (queue.name.clone(), queue.consumers.len() as u32);
-        let declared = Declared { name, ready: self.ready_count(queue), consumers };
-        self.await_definition(session, &record::key(record::QUEUE, &[&client.vhost, &declared.name]));
+        let declared = Declared {
+            name,
+            ready: self.ready_count(queue),
+            consumers,
+        };
+        self.await_definition(
+            session,
+            &record::key(record::QUEUE, &[&client.vhost, &declared.name]),
+        );
         self.run();
         Ok(declared)
     }
@@ -69,7 +80,10 @@ impl Queues {
         let name = clean(name);
         let resource = queue_named(&client.vhost, &name);
         vhost.permit(&client, Access::Configure, resource)?;
-        let Some(queue) = self.lookup(&client.vhost, &name).filter(|queue| queue.is_declared()) else {
+        let Some(queue) = self
+            .lookup(&client.vhost, &name)
+            .filter(|queue| queue.is_declared())
+        else {
             return Ok(0);
         };
         check_owner(queue, session)?;
@@ -94,7 +108,10 @@ impl Queues {
     pub fn purge(&mut self, session: SessionId, queue: &str) -> Result<u64, Error> {
         let queue = self.readable(session, queue)?;
         if queue.topic().is_some() {
-            return unsupported(format!("queue.purge not supported by stream queues {}", queue.resource()));
+            return unsupported(format!(
+                "queue.purge not supported by stream queues {}",
+                queue.resource()
+            ));
         }
         let (id, ready) = (queue.id, queue.ready.len());
         self.change(session, |queues| {
@@ -118,7 +135,11 @@ impl Queues {
     ) -> Result<QueueId, Error> {
         let (client, vhost) = self.caller(session)?;
         spec.durable &= !spec.exclusive;
-        let default = vhost.spec.default_queue_type.as_deref().filter(|kind| *kind != "classic");
+        let default = vhost
+            .spec
+            .default_queue_type
+            .as_deref()
+            .filter(|kind| *kind != "classic");
         if let Some(kind) = default.filter(|_| spec.durable && !spec.auto_delete)
             && spec.arguments.get("x-queue-type").is_none()
         {
@@ -156,7 +177,11 @@ impl Queues {
         let argument = |name| spec.arguments.get(name).and_then(Value::as_str);
         if let Some(exchange) = argument("x-dead-letter-exchange") {
             vhost.permit(&client, Access::Read, resource)?;
-            vhost.permit(&client, Access::Write, exchange_named(&client.vhost, exchange))?;
+            vhost.permit(
+                &client,
+                Access::Write,
+                exchange_named(&client.vhost, exchange),
+            )?;
         }
         if let Some(topic) = argument("x-kafka-topic") {
             self.check_source(resource, topic)?;
@@ -178,8 +203,10 @@ impl Queues {
             Role::Plain
         };
         let mut queue = Queue::new(self.now, id, client.vhost.clone(), name, role, kind, spec);
-        if let Some(connection) =
-            self.connections.get_mut(&session.connection).filter(|_| queue.spec.exclusive)
+        if let Some(connection) = self
+            .connections
+            .get_mut(&session.connection)
+            .filter(|_| queue.spec.exclusive)
         {
             queue.owner = Some(session.connection);
             connection.exclusive_queues.insert(id);
@@ -194,7 +221,11 @@ impl Queues {
     /// Adds a queue to its virtual host, with the policy that applies.
     pub(super) fn insert_queue(&mut self, queue: Queue) {
         let id = queue.id;
-        if let Some(vhost) = self.vhosts.get_mut(&queue.vhost).filter(|_| !queue.is_delay()) {
+        if let Some(vhost) = self
+            .vhosts
+            .get_mut(&queue.vhost)
+            .filter(|_| !queue.is_delay())
+        {
             vhost.queues.insert(queue.name.clone(), id);
         }
         self.audit_arguments(Place::Queue, &queue.spec.arguments, &queue.resource());
@@ -204,10 +235,14 @@ impl Queues {
     }
 
     pub(super) fn apply_queue_policy(&mut self, id: QueueId) {
-        let Some(queue) = self.queues.get_mut(&id) else { return };
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
         self.agenda.touch(queue);
-        if let Some(vhost) =
-            self.vhosts.get(&queue.vhost).filter(|_| queue.role != Role::Reply && !queue.is_delay())
+        if let Some(vhost) = self
+            .vhosts
+            .get(&queue.vhost)
+            .filter(|_| queue.role != Role::Reply && !queue.is_delay())
         {
             let kind = queue.settings.kind;
             let policy = Policy::choose(&vhost.policies, kind.target(), &queue.name);
@@ -233,41 +268,66 @@ impl Queues {
     /// Writes a queue's definition, if it is durable.
     pub(super) fn store_queue(&mut self, id: QueueId) {
         if let Some(queue) = self.queues.get(&id).filter(|queue| queue.spec.durable) {
-            let owns_topic = matches!(queue.role, Role::Stream { owns_topic: true, .. });
+            let owns_topic = matches!(
+                queue.role,
+                Role::Stream {
+                    owns_topic: true,
+                    ..
+                }
+            );
             let key = record::key(record::QUEUE, &[&queue.vhost, &queue.name]);
-            let is_separate =
-                queue.topic().is_some_and(|it| *it != topic_of(&queue.vhost, &queue.name, false));
-            let QueueSpec { auto_delete, arguments, .. } = &queue.spec;
-            self.store.define(key, record::queue(id.0, *auto_delete, owns_topic, is_separate, arguments));
+            let is_separate = queue
+                .topic()
+                .is_some_and(|it| *it != topic_of(&queue.vhost, &queue.name, false));
+            let QueueSpec {
+                auto_delete,
+                arguments,
+                ..
+            } = &queue.spec;
+            self.store.define(
+                key,
+                record::queue(id.0, *auto_delete, owns_topic, is_separate, arguments),
+            );
         }
     }
 
     /// Deletes a queue with its bindings, consumers and messages. `session` waits for the deletion of a stream's topic.
     pub(super) fn remove_queue(&mut self, id: QueueId, session: Option<SessionId>) {
-        let Some(mut queue) = self.queues.remove(&id) else { return };
+        let Some(mut queue) = self.queues.remove(&id) else {
+            return;
+        };
         self.agenda.timers.remove(&(queue.timer, Timer::Queue(id)));
         if !queue.is_delay() {
             self.churn.counts[Stat::QueueDeleted] +=
                 u64::from(queue.is_declared() && queue.role != Role::Reply);
             // First, so that what follows is an orphan if the server ends in between.
-            self.store.undefine(&record::key(record::QUEUE, &[&queue.vhost, &queue.name]));
+            self.store
+                .undefine(&record::key(record::QUEUE, &[&queue.vhost, &queue.name]));
             if let Some(vhost) = self.vhosts.get_mut(&queue.vhost) {
                 vhost.queues.remove(&queue.name);
             }
             self.remove_destination(&queue.vhost, Destination::Queue(queue.name.clone()));
         }
-        if let Some(connection) = queue.owner.and_then(|owner| self.connections.get_mut(&owner)) {
+        if let Some(connection) = queue
+            .owner
+            .and_then(|owner| self.connections.get_mut(&owner))
+        {
             connection.exclusive_queues.remove(&id);
         }
         self.notify_queue(&queue, Notice::Removed);
         self.tell_of_deletion(&queue.watchers);
-        queue.selection.reads.iter().for_each(|message| self.store.end_lease(*message));
+        queue
+            .selection
+            .reads
+            .iter()
+            .for_each(|message| self.store.end_lease(*message));
         for id in queue.consumers.iter().chain(&queue.selection.browsers) {
             if let Some(consumer) = self.consumers.remove(id)
                 && let Some(session) = self.sessions.get_mut(&consumer.session)
             {
                 session.consumers.remove(id);
-                self.agenda.send(consumer.session, session, Pending::Cancelled(*id));
+                self.agenda
+                    .send(consumer.session, session, Pending::Cancelled(*id));
             }
         }
         self.drop_all_entries(&mut queue, DropReason::Deleted);
@@ -279,16 +339,25 @@ impl Queues {
     /// Deletes a queue's entries in every state: ready, held by a client, and on their way to another queue.
     pub(super) fn drop_all_entries(&mut self, queue: &mut Queue, reason: DropReason) {
         let leaving = std::mem::take(&mut queue.leaving);
-        leaving.iter().filter(|it| it.is_leased).for_each(|it| self.store.end_lease(it.entry.message));
+        leaving
+            .iter()
+            .filter(|it| it.is_leased)
+            .for_each(|it| self.store.end_lease(it.entry.message));
 
         let letters = std::mem::take(&mut queue.dead.window);
-        letters.iter().filter(|it| it.is_leased).for_each(|it| self.store.end_lease(it.entry.message));
+        letters
+            .iter()
+            .filter(|it| it.is_leased)
+            .for_each(|it| self.store.end_lease(it.entry.message));
         queue.dead.backlog.clear();
         queue.dead.bytes = 0;
         queue.held_bytes = 0;
 
-        let entries =
-            leaving.into_iter().map(|it| it.entry).chain(queue.held.drain()).chain(queue.ready.drain());
+        let entries = leaving
+            .into_iter()
+            .map(|it| it.entry)
+            .chain(queue.held.drain())
+            .chain(queue.ready.drain());
         let entries = entries.chain(queue.dead.entries.drain());
         self.drop_entries(queue, entries, reason);
     }

@@ -45,7 +45,11 @@ impl Queues {
                 queue.is_deferred = false;
                 self.agenda.touch(queue);
                 if queue.topic().is_some() {
-                    queue.consumers.clone().into_iter().for_each(|consumer| self.unpause(consumer));
+                    queue
+                        .consumers
+                        .clone()
+                        .into_iter()
+                        .for_each(|consumer| self.unpause(consumer));
                 }
                 self.run();
             }
@@ -54,7 +58,9 @@ impl Queues {
 
     fn serve(&mut self, id: QueueId) {
         let (now, skew) = (self.now, self.skew);
-        let Some(mut queue) = self.queues.get_mut(&id) else { return };
+        let Some(mut queue) = self.queues.get_mut(&id) else {
+            return;
+        };
         queue.is_dirty = false;
         self.store.changes.note(id);
         if queue.expires_at() <= now {
@@ -76,7 +82,9 @@ impl Queues {
             } else {
                 break;
             }
-            let Some(again) = self.queues.get_mut(&id) else { return };
+            let Some(again) = self.queues.get_mut(&id) else {
+                return;
+            };
             queue = again;
         }
         if queue.selection.sweep_at(skew) <= now
@@ -87,11 +95,14 @@ impl Queues {
                 self.sweep(id);
             }
             self.end_selection(id);
-            let Some(again) = self.queues.get_mut(&id) else { return };
+            let Some(again) = self.queues.get_mut(&id) else {
+                return;
+            };
             queue = again;
         }
         let deadline = queue.deadline(skew);
-        self.agenda.advance_timer(Timer::Queue(id), &mut queue.timer, deadline);
+        self.agenda
+            .advance_timer(Timer::Queue(id), &mut queue.timer, deadline);
         let (has_leaving, has_source) = (!queue.leaving.is_empty(), queue.source.is_some());
         let is_awaited = !queue.awaited_by.is_empty();
         if queue.dead.is_enabled {
@@ -110,10 +121,16 @@ impl Queues {
 
     /// Gives a consumer turns again, because it may have room.
     pub(super) fn offer(&mut self, id: ConsumerId) {
-        let Some(consumer) = self.consumers.get_mut(&id).filter(|it| it.is_started && !it.has_turn) else {
+        let Some(consumer) = self
+            .consumers
+            .get_mut(&id)
+            .filter(|it| it.is_started && !it.has_turn)
+        else {
             return;
         };
-        let Some(queue) = self.queues.get_mut(&consumer.queue) else { return };
+        let Some(queue) = self.queues.get_mut(&consumer.queue) else {
+            return;
+        };
         if let ConsumerKind::Browser { .. } = consumer.kind {
             return self.agenda.touch(queue);
         }
@@ -130,7 +147,9 @@ impl Queues {
 
     /// Looks again at all consumers and queues that wait for this session.
     pub(super) fn resume(&mut self, id: SessionId) {
-        let Some(session) = self.sessions.get_mut(&id) else { return };
+        let Some(session) = self.sessions.get_mut(&id) else {
+            return;
+        };
         for queue in std::mem::take(&mut session.stalled) {
             if let Some(queue) = self.queues.get_mut(&queue) {
                 self.agenda.touch(queue);
@@ -145,7 +164,9 @@ impl Queues {
 
     /// Gives the next message to the consumer whose turn it is. False if that can't be done now.
     pub(super) fn deliver_next(&mut self, id: QueueId) -> bool {
-        let Some(queue) = self.queues.get_mut(&id) else { return false };
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return false;
+        };
         if queue.job_pause.as_ref().is_some_and(|pause| pause.holds()) {
             return false;
         }
@@ -155,7 +176,10 @@ impl Queues {
         let can_deliver = |entry: &Entry| self.store.can_deliver(entry);
         let next = match queue.next_job.filter(|_| self.store.is_disk_full()) {
             Some(from) => [from, 0].into_iter().find_map(|from| {
-                queue.ready.levels().find_map(|level| level.iter_from(from).find(can_deliver))
+                queue
+                    .ready
+                    .levels()
+                    .find_map(|level| level.iter_from(from).find(can_deliver))
             }),
             None => queue.ready.first(can_deliver),
         };
@@ -164,13 +188,15 @@ impl Queues {
             return false;
         };
         while let Some(mut turns) = queue.turns.last_entry() {
-            let Some(&next) = turns.get().front() else { return false };
+            let Some(&next) = turns.get().front() else {
+                return false;
+            };
             if let Some(consumer) = self.consumers.get_mut(&next)
                 && let Some(session) = self.sessions.get_mut(&consumer.session)
             {
                 let needs_ack = !consumer.spec.no_ack;
-                let is_limited =
-                    session.link.is_some() || needs_ack && queue.settings.kind == QueueType::Classic;
+                let is_limited = session.link.is_some()
+                    || needs_ack && queue.settings.kind == QueueType::Classic;
                 if !session.is_writable || is_limited && session.is_full() {
                     session.passed_over.insert((consumer.served_at, next));
                 } else if !consumer.is_full() {
@@ -207,22 +233,30 @@ impl Queues {
         needs_ack: bool,
     ) {
         let delivery = DeliveryId(self.next_id());
-        let (Some(queue), Some(session)) = (self.queues.get_mut(&id), self.sessions.get_mut(&to)) else {
+        let (Some(queue), Some(session)) = (self.queues.get_mut(&id), self.sessions.get_mut(&to))
+        else {
             return;
         };
         let message = entry.message;
         queue.hold(entry);
         self.store.changes.note(id);
-        queue.last_run = queue.last_run.filter(|(last, _)| *last == to).or(Some((to, delivery)));
+        queue.last_run = queue
+            .last_run
+            .filter(|(last, _)| *last == to)
+            .or(Some((to, delivery)));
         self.agenda.delivered_at = self.now;
         self.agenda.dispatched += 1;
-        let timeout = queue.settings.consumer_timeout.unwrap_or(self.limits.consumer_timeout);
+        let timeout = queue
+            .settings
+            .consumer_timeout
+            .unwrap_or(self.limits.consumer_timeout);
         let deadline = if needs_ack && !session.has_subscribers() && !session.runs_jobs {
             self.now + timeout
         } else {
             NEVER
         };
-        let is_limited = needs_ack && consumer.is_some() && queue.settings.kind == QueueType::Classic;
+        let is_limited =
+            needs_ack && consumer.is_some() && queue.settings.kind == QueueType::Classic;
         session.limited += u32::from(is_limited);
         session.held.insert(Held {
             id: delivery,
@@ -233,9 +267,14 @@ impl Queues {
             needs_ack,
             is_limited,
         });
-        self.agenda.advance_timer(Timer::Session(to), &mut session.timer, deadline);
+        self.agenda
+            .advance_timer(Timer::Session(to), &mut session.timer, deadline);
         let outgoing = outgoing(&mut self.store, queue, &entry, queue.ready.len());
-        let mut outgoing = if session.has_subscribers() { outgoing.for_subscriber(&entry) } else { outgoing };
+        let mut outgoing = if session.has_subscribers() {
+            outgoing.for_subscriber(&entry)
+        } else {
+            outgoing
+        };
         if self.store.is_disk_full() {
             outgoing.mark = outgoing.mark.min(self.store.first_mark_of(&entry));
             queue.next_job = queue.next_job.and(Some(message.0 + 1));
@@ -244,21 +283,34 @@ impl Queues {
             outgoing.header = Some((fields::RETURNS, entry.returns.into()));
             // A job may crash the tab that runs this server, so its return is stored beforehand.
             if !self.store.is_disk_full() {
-                self.store.write_entry(id, &Entry { returns: entry.returns.saturating_add(1), ..entry });
+                self.store.write_entry(
+                    id,
+                    &Entry {
+                        returns: entry.returns.saturating_add(1),
+                        ..entry
+                    },
+                );
                 outgoing.mark = self.store.journal.mark();
             }
         }
         self.agenda.send(
             to,
             session,
-            Pending::Delivery(Outgoing { id: Some(delivery), needs_ack, consumer, ..outgoing }),
+            Pending::Delivery(Outgoing {
+                id: Some(delivery),
+                needs_ack,
+                consumer,
+                ..outgoing
+            }),
         );
     }
 
     /// Deals with an entry that has died, or with `None`, is due. It is neither ready nor held any more.
     pub(super) fn leave(&mut self, id: QueueId, entry: Entry, reason: Option<DeathReason>) {
         self.record_message(id, entry.message, None, Occasion::Failed);
-        let Some(queue) = self.queues.get_mut(&id) else { return };
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
         if let Some(reason) = reason.filter(|it| {
             queue.settings.dead_letter_exchange.is_none()
                 && !has_default(queue, &entry, *it, self.jms.vhost())
@@ -315,8 +367,16 @@ impl Queues {
             self.agenda.routed_on += 1 + leaving.entry.body_bytes as usize / ROUTED_ON_BYTES;
             match fetched {
                 Fetched::Message(message) => {
-                    let message = self.store.amendments.apply(id, leaving.entry.message, message);
-                    self.record_message(id, leaving.entry.message, Some(&message), Occasion::Failed);
+                    let message = self
+                        .store
+                        .amendments
+                        .apply(id, leaving.entry.message, message);
+                    self.record_message(
+                        id,
+                        leaving.entry.message,
+                        Some(&message),
+                        Occasion::Failed,
+                    );
                     self.route_on(id, leaving, &message, cause);
                 }
                 Fetched::Lost => self.discard(id, &leaving.entry, DropReason::Lost),
@@ -326,8 +386,15 @@ impl Queues {
 
     /// Tells the store of the entries that have just begun to wait.
     fn store_deaths(&mut self, id: QueueId) {
-        let Some(queue) = self.queues.get_mut(&id) else { return };
-        for leaving in queue.leaving.iter_mut().rev().take_while(|leaving| !leaving.has_waited) {
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
+        for leaving in queue
+            .leaving
+            .iter_mut()
+            .rev()
+            .take_while(|leaving| !leaving.has_waited)
+        {
             leaving.has_waited = true;
             self.store.write_death(id, leaving.entry, leaving.reason);
         }
@@ -341,9 +408,13 @@ impl Queues {
         old: &Message,
         cause: Option<Bytes>,
     ) {
-        let Some(queue) = self.queues.get(&id) else { return };
+        let Some(queue) = self.queues.get(&id) else {
+            return;
+        };
         let (exchange, mut message) = match (reason, queue.settings.dead_letter_exchange.clone()) {
-            (None, _) if entry.is_jms && &*queue.name == SCHEDULER => return self.fire(id, &entry, old),
+            (None, _) if entry.is_jms && &*queue.name == SCHEDULER => {
+                return self.fire(id, &entry, old);
+            }
             (Some(reason), None) if has_default(queue, &entry, reason, self.jms.vhost()) => {
                 return self.dead_letter_by_default(id, &entry, reason, old, cause);
             }
@@ -352,7 +423,8 @@ impl Queues {
             (Some(reason), None) => return self.discard(id, &entry, DropReason::Died(reason)),
             (Some(reason), Some(exchange)) => {
                 self.trace.dead_lettered(queue, entry.message, reason);
-                let (key, has_died_before) = (queue.settings.dead_letter_key.clone(), entry.has_died);
+                let (key, has_died_before) =
+                    (queue.settings.dead_letter_key.clone(), entry.has_died);
                 let death = Death {
                     queue: &queue.name,
                     reason,
@@ -374,7 +446,9 @@ impl Queues {
             .vhosts
             .get(&vhost)
             .map(|vhost| vhost.route(&exchange, &message, has_one_key, self.trace.is_watched()));
-        self.agenda.routed_on += route.as_ref().map_or(0, |route| route.queues.len().saturating_sub(1));
+        self.agenda.routed_on += route
+            .as_ref()
+            .map_or(0, |route| route.queues.len().saturating_sub(1));
         let (cause, is_dead_letter) = (Some(entry.message), reason.is_some());
         let origin = Origin {
             cause,
@@ -384,9 +458,9 @@ impl Queues {
             is_jms: entry.is_jms,
             failures: self.store.amendments.failures(id, entry.message),
             has_too_many_copies: is_dead_letter
-                && route
-                    .as_ref()
-                    .is_some_and(|route| self.multiplies(&message, message.body.len(), &route.queues)),
+                && route.as_ref().is_some_and(|route| {
+                    self.multiplies(&message, message.body.len(), &route.queues)
+                }),
             ..Origin::default()
         };
         if mutated(Mutation::DeadLetterInTwoBatches) {
@@ -422,18 +496,30 @@ impl Queues {
 
     /// True if a dead letter is in a cycle whose copies would exceed `CYCLE_COPIES_MAX`. With N queues that are bound to their own
     /// dead-letter exchange, each copy enters all in which it has not died, which gives N! in the end.
-    pub(super) fn multiplies(&self, letter: &Message, body_bytes: usize, route: &[QueueId]) -> bool {
+    pub(super) fn multiplies(
+        &self,
+        letter: &Message,
+        body_bytes: usize,
+        route: &[QueueId],
+    ) -> bool {
         let (mut visited, mut new) = (0, 0);
-        for queue in
-            route.iter().filter_map(|id| self.queues.get(id)).filter(|queue| queue.makes_dead_letters())
+        for queue in route
+            .iter()
+            .filter_map(|id| self.queues.get(id))
+            .filter(|queue| queue.makes_dead_letters())
         {
-            *if is_cycle(letter, &queue.name) { &mut visited } else { &mut new } += 1;
+            *if is_cycle(letter, &queue.name) {
+                &mut visited
+            } else {
+                &mut new
+            } += 1;
         }
         let earlier = (1..=unrejected_deaths(letter).count()).map(|round| new + round.min(visited));
         let copies = earlier.fold(new, usize::saturating_mul);
         visited > 0
             && new > 1
-            && (copies > CYCLE_COPIES_MAX.0 || copies.saturating_mul(body_bytes) > CYCLE_COPIES_MAX.1)
+            && (copies > CYCLE_COPIES_MAX.0
+                || copies.saturating_mul(body_bytes) > CYCLE_COPIES_MAX.1)
     }
 }
 
@@ -443,7 +529,12 @@ fn has_default(queue: &Queue, entry: &Entry, reason: DeathReason, jms_vhost: &st
 }
 
 /// A delivery of this entry as a browse makes it. A message that is not in memory is leased.
-pub(super) fn outgoing(store: &mut Store, queue: &Queue, entry: &Entry, remaining: u64) -> Outgoing {
+pub(super) fn outgoing(
+    store: &mut Store,
+    queue: &Queue,
+    entry: &Entry,
+    remaining: u64,
+) -> Outgoing {
     let message = store.message(entry.message).cloned();
     if message.is_none() {
         store.lease(entry.message);
@@ -455,7 +546,11 @@ pub(super) fn outgoing(store: &mut Store, queue: &Queue, entry: &Entry, remainin
         queue: queue.id,
         message_id: entry.message,
         message,
-        mark: if mutated(Mutation::DeliverBeforeCommit) { Mark::default() } else { Store::mark_of(entry) },
+        mark: if mutated(Mutation::DeliverBeforeCommit) {
+            Mark::default()
+        } else {
+            Store::mark_of(entry)
+        },
         body_bytes: entry.body_bytes,
         header: (queue.is_quorum() && entry.is_redelivered)
             .then_some(("x-delivery-count", entry.returns.into())),

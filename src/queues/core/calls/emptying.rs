@@ -28,7 +28,9 @@ pub fn note_emptied_topic(queues: &mut Queues, topic: &str) {
 
 impl Queues {
     fn empty_queue(&mut self, id: QueueId) {
-        let Some(mut queue) = self.queues.remove(&id) else { return };
+        let Some(mut queue) = self.queues.remove(&id) else {
+            return;
+        };
         self.drop_all_entries(&mut queue, DropReason::Purged);
 
         if let Role::Delay(due) = &mut queue.role {
@@ -49,7 +51,13 @@ impl Queues {
     /// Frees the prefetch that a session's deliveries take up, since a test may never settle them.
     fn forget_deliveries(&mut self, id: SessionId) {
         // A worker of jobs keeps them until it has stopped these jobs, as after `clear`.
-        let Some(session) = self.sessions.get_mut(&id).filter(|session| !session.runs_jobs) else { return };
+        let Some(session) = self
+            .sessions
+            .get_mut(&id)
+            .filter(|session| !session.runs_jobs)
+        else {
+            return;
+        };
         if let Some(link) = &mut session.link {
             link.records.clear();
         }
@@ -78,7 +86,9 @@ impl Queues {
 
     fn empty_shovels(&mut self) {
         for id in Vec::from_iter(self.shovels.all.keys().copied()) {
-            let Some(transfer) = self.shovels.transfer(id) else { continue };
+            let Some(transfer) = self.shovels.transfer(id) else {
+                continue;
+            };
             while transfer.take_next().is_some() {}
             transfer.unconfirmed.clear();
             transfer.hold = None;
@@ -87,7 +97,11 @@ impl Queues {
     }
 
     fn empty_histories(&mut self) {
-        for exchange in self.vhosts.values_mut().flat_map(|vhost| vhost.exchanges.values_mut()) {
+        for exchange in self
+            .vhosts
+            .values_mut()
+            .flat_map(|vhost| vhost.exchanges.values_mut())
+        {
             if let Some(Router::RecentHistory(history)) = exchange.router.as_deref_mut() {
                 history.messages.clear();
                 history.bytes = 0;

@@ -3,7 +3,8 @@
 use bytes::Bytes;
 
 use super::checks::{
-    check_length, check_new_name, check_owner, clean, detach, exchange_named, not_found, queue_named, refuse,
+    check_length, check_new_name, check_owner, clean, detach, exchange_named, not_found,
+    queue_named, refuse,
 };
 use crate::access::Access;
 use crate::audit::Place;
@@ -16,7 +17,8 @@ use crate::settings::{ExchangeSettings, QueueType, Resource};
 use crate::store::record;
 use crate::vhost::Exchange;
 use crate::{
-    Binding, Destination, Error, ErrorKind, ExchangeSpec, Name, Policy, QueueSpec, Queues, SessionId,
+    Binding, Destination, Error, ErrorKind, ExchangeSpec, Name, Policy, QueueSpec, Queues,
+    SessionId,
 };
 
 impl Queues {
@@ -48,15 +50,26 @@ impl Queues {
                 check_new_name("exchange", &name)?;
                 if let Some(alternate) = &settings.alternate {
                     vhost.permit(&client, Access::Read, resource)?;
-                    vhost.permit(&client, Access::Write, exchange_named(&client.vhost, alternate))?;
+                    vhost.permit(
+                        &client,
+                        Access::Write,
+                        exchange_named(&client.vhost, alternate),
+                    )?;
                 }
                 spec.arguments = detach(&spec.arguments)?;
                 let delayed = QueueId(self.next_id());
                 if spec.durable {
-                    self.store
-                        .define(key.clone(), record::exchange(&spec, settings.is_delayed.then_some(delayed)));
+                    self.store.define(
+                        key.clone(),
+                        record::exchange(&spec, settings.is_delayed.then_some(delayed)),
+                    );
                 }
-                self.insert_exchange(&client.vhost, (*name).into(), Exchange::new(spec, settings), delayed);
+                self.insert_exchange(
+                    &client.vhost,
+                    (*name).into(),
+                    Exchange::new(spec, settings),
+                    delayed,
+                );
             }
         }
         self.await_definition(session, &key);
@@ -64,18 +77,27 @@ impl Queues {
     }
 
     /// Deletes an exchange, with its bindings and delayed messages. A missing one is no error.
-    pub fn delete_exchange(&mut self, session: SessionId, name: &str, if_unused: bool) -> Result<(), Error> {
+    pub fn delete_exchange(
+        &mut self,
+        session: SessionId,
+        name: &str,
+        if_unused: bool,
+    ) -> Result<(), Error> {
         let (client, vhost) = self.caller(session)?;
         let name = clean(name);
         let resource = exchange_named(&client.vhost, &name);
         check_not_default(&name)?;
         if name.starts_with("amq.") {
-            return Err(
-                ErrorKind::AccessRefused.because(format!("deletion of system {resource} not allowed"))
-            );
+            return Err(ErrorKind::AccessRefused
+                .because(format!("deletion of system {resource} not allowed")));
         }
         vhost.permit(&client, Access::Configure, resource)?;
-        if if_unused && vhost.exchanges.get(&*name).is_some_and(|exchange| !exchange.bindings.is_empty()) {
+        if if_unused
+            && vhost
+                .exchanges
+                .get(&*name)
+                .is_some_and(|exchange| !exchange.bindings.is_empty())
+        {
             return refuse(format!("{resource} in use"));
         }
         self.change(session, |queues| {
@@ -85,36 +107,45 @@ impl Queues {
     }
 
     /// Adds a binding, unless it exists.
-    pub fn bind(&mut self, session: SessionId, source: &str, binding: Binding) -> Result<(), Error> {
+    pub fn bind(
+        &mut self,
+        session: SessionId,
+        source: &str,
+        binding: Binding,
+    ) -> Result<(), Error> {
         let source = clean(source);
         let binding = self.check_binding(session, &source, binding)?;
         let (client, vhost) = self.caller(session)?;
         let exchange = vhost.exchanges.get(&*source);
         let exchange = exchange.ok_or_else(|| not_found(exchange_named(&client.vhost, &source)))?;
         let is_durable = self.is_durable(&client.vhost, &binding.destination);
-        let is_durable =
-            is_durable.ok_or_else(|| not_found(resource_of(&client.vhost, &binding.destination)))?;
+        let is_durable = is_durable
+            .ok_or_else(|| not_found(resource_of(&client.vhost, &binding.destination)))?;
         let is_stored = is_durable && exchange.spec.durable;
         self.check_destination(session, &client.vhost, &binding.destination)?;
         exchange.bindings.check(&binding)?;
         let router = exchange.router.as_deref();
         if let Some(router) = router {
             let kind = match &binding.destination {
-                Destination::Queue(name) => self.lookup(&client.vhost, name).map(|queue| queue.settings.kind),
+                Destination::Queue(name) => self
+                    .lookup(&client.vhost, name)
+                    .map(|queue| queue.settings.kind),
                 Destination::Exchange(_) => None,
             };
             router.check(&source, &binding, kind)?;
         }
         let rank = router.and_then(|router| router.rank(&binding));
-        let reads_arguments =
-            exchange.settings.kind == ExchangeKind::Headers || matches!(router, Some(Router::JmsTopic(_)));
+        let reads_arguments = exchange.settings.kind == ExchangeKind::Headers
+            || matches!(router, Some(Router::JmsTopic(_)));
         let has_history = matches!(router, Some(Router::RecentHistory(_)));
         if !reads_arguments && !binding.arguments.0.is_empty() {
             let owner = format!("a binding from {}", exchange_named(&client.vhost, &source));
             self.warnings.ignored(Place::Binding, "arguments", &owner);
         }
         if let Destination::Queue(name) = &binding.destination
-            && let Some(topic) = self.lookup(&client.vhost, name).filter(|queue| !queue.is_declared())
+            && let Some(topic) = self
+                .lookup(&client.vhost, name)
+                .filter(|queue| !queue.is_declared())
         {
             self.declare_topic(topic.id, None);
         }
@@ -125,13 +156,20 @@ impl Queues {
         }
         let (source, destination) = (Name::from(source), binding.destination.clone());
         if self.insert_binding(&client.vhost, source.clone(), binding, rank) && has_history {
-            self.change(session, |queues| queues.replay_history(&client.vhost, &source, &destination));
+            self.change(session, |queues| {
+                queues.replay_history(&client.vhost, &source, &destination)
+            });
         }
         Ok(())
     }
 
     /// Removes a binding. A missing one is no error.
-    pub fn unbind(&mut self, session: SessionId, source: &str, binding: Binding) -> Result<(), Error> {
+    pub fn unbind(
+        &mut self,
+        session: SessionId,
+        source: &str,
+        binding: Binding,
+    ) -> Result<(), Error> {
         let source: Name = clean(source).into();
         let binding = self.check_binding(session, &source, binding)?;
         let (client, vhost) = self.caller(session)?;
@@ -149,21 +187,37 @@ impl Queues {
     }
 
     /// The checks of `bind` and `unbind`. Returns the binding in the form in which it is kept.
-    fn check_binding(&self, session: SessionId, source: &str, binding: Binding) -> Result<Binding, Error> {
+    fn check_binding(
+        &self,
+        session: SessionId,
+        source: &str,
+        binding: Binding,
+    ) -> Result<Binding, Error> {
         let (client, vhost) = self.caller(session)?;
         let destination = match &binding.destination {
             Destination::Queue(name) => Destination::Queue(clean(name).into()),
             Destination::Exchange(name) => Destination::Exchange(clean(name).into()),
         };
-        vhost.permit(&client, Access::Write, resource_of(&client.vhost, &destination))?;
+        vhost.permit(
+            &client,
+            Access::Write,
+            resource_of(&client.vhost, &destination),
+        )?;
         check_not_default(source)?;
         vhost.permit(&client, Access::Read, exchange_named(&client.vhost, source))?;
         if let Destination::Exchange(name) = &destination {
             check_not_default(name)?;
         }
         check_length("the routing key", &binding.key)?;
-        let (key, arguments) = (Bytes::copy_from_slice(&binding.key), detach(&binding.arguments)?.sorted());
-        Ok(Binding { destination, key, arguments })
+        let (key, arguments) = (
+            Bytes::copy_from_slice(&binding.key),
+            detach(&binding.arguments)?.sorted(),
+        );
+        Ok(Binding {
+            destination,
+            key,
+            arguments,
+        })
     }
 
     fn check_destination(
@@ -173,9 +227,9 @@ impl Queues {
         destination: &Destination,
     ) -> Result<(), Error> {
         match destination {
-            Destination::Queue(name) => {
-                self.lookup(vhost, name).map_or(Ok(()), |queue| check_owner(queue, session))
-            }
+            Destination::Queue(name) => self
+                .lookup(vhost, name)
+                .map_or(Ok(()), |queue| check_owner(queue, session)),
             Destination::Exchange(_) => Ok(()),
         }
     }
@@ -184,7 +238,9 @@ impl Queues {
     pub(super) fn is_durable(&self, vhost: &str, destination: &Destination) -> Option<bool> {
         Some(match destination {
             Destination::Queue(name) => self.lookup(vhost, name)?.spec.durable,
-            Destination::Exchange(name) => self.vhosts.get(vhost)?.exchanges.get(name)?.spec.durable,
+            Destination::Exchange(name) => {
+                self.vhosts.get(vhost)?.exchanges.get(name)?.spec.durable
+            }
         })
     }
 
@@ -203,7 +259,10 @@ impl Queues {
         }
         if exchange.settings.is_delayed {
             exchange.delayed = Some(delayed);
-            let spec = QueueSpec { durable: exchange.spec.durable, ..QueueSpec::default() };
+            let spec = QueueSpec {
+                durable: exchange.spec.durable,
+                ..QueueSpec::default()
+            };
             let role = Role::Delay(Default::default());
             self.insert_queue(Queue::new(
                 self.now,
@@ -231,12 +290,23 @@ impl Queues {
         rank: Option<u64>,
     ) -> bool {
         self.topology_changed();
-        let Some(vhost) = self.vhosts.get_mut(vhost) else { return false };
-        let Some(exchange) = vhost.exchanges.get_mut(&source) else { return false };
+        let Some(vhost) = self.vhosts.get_mut(vhost) else {
+            return false;
+        };
+        let Some(exchange) = vhost.exchanges.get_mut(&source) else {
+            return false;
+        };
         let is_new = exchange.bindings.insert(binding.clone());
         if is_new {
-            exchange.router.iter_mut().for_each(|router| router.insert(&binding, rank));
-            vhost.bound_to.entry(binding.destination.clone()).or_default().insert((source, binding));
+            exchange
+                .router
+                .iter_mut()
+                .for_each(|router| router.insert(&binding, rank));
+            vhost
+                .bound_to
+                .entry(binding.destination.clone())
+                .or_default()
+                .insert((source, binding));
         }
         is_new
     }
@@ -244,18 +314,25 @@ impl Queues {
     /// True if that was the last binding of an auto-delete exchange.
     fn remove_binding(&mut self, vhost_name: &str, source: Name, binding: Binding) -> bool {
         self.topology_changed();
-        let Some(vhost) = self.vhosts.get_mut(vhost_name) else { return false };
+        let Some(vhost) = self.vhosts.get_mut(vhost_name) else {
+            return false;
+        };
         let is_last = match vhost.exchanges.get_mut(&source) {
             Some(exchange) => {
-                exchange.router.iter_mut().for_each(|router| router.remove(&binding));
+                exchange
+                    .router
+                    .iter_mut()
+                    .for_each(|router| router.remove(&binding));
                 exchange.bindings.remove(&binding)
                     && exchange.spec.auto_delete
                     && exchange.bindings.is_empty()
             }
             None => false,
         };
-        let (key, destination) =
-            (record::binding_key(vhost_name, &source, &binding), binding.destination.clone());
+        let (key, destination) = (
+            record::binding_key(vhost_name, &source, &binding),
+            binding.destination.clone(),
+        );
         if let Some(bindings) = vhost.bound_to.get_mut(&destination)
             && bindings.remove(&(source, binding))
         {
@@ -272,14 +349,28 @@ impl Queues {
         self.topology_changed();
         let mut doomed = vec![first];
         while let Some(destination) = doomed.pop() {
-            let Some(vhost) = self.vhosts.get_mut(vhost_name) else { return };
-            let mut bindings =
-                Vec::from_iter(vhost.bound_to.get(&destination).into_iter().flatten().cloned());
+            let Some(vhost) = self.vhosts.get_mut(vhost_name) else {
+                return;
+            };
+            let mut bindings = Vec::from_iter(
+                vhost
+                    .bound_to
+                    .get(&destination)
+                    .into_iter()
+                    .flatten()
+                    .cloned(),
+            );
             if let Destination::Exchange(name) = &destination
                 && let Some(exchange) = vhost.exchanges.remove(name)
             {
-                self.store.undefine(&record::key(record::EXCHANGE, &[vhost_name, name]));
-                bindings.extend(exchange.bindings.iter().map(|binding| (name.clone(), binding.clone())));
+                self.store
+                    .undefine(&record::key(record::EXCHANGE, &[vhost_name, name]));
+                bindings.extend(
+                    exchange
+                        .bindings
+                        .iter()
+                        .map(|binding| (name.clone(), binding.clone())),
+                );
                 if let Some(Router::RecentHistory(history)) = exchange.router.as_deref() {
                     self.history_bytes -= history.bytes;
                 }
@@ -302,9 +393,11 @@ impl Exchange {
         resource: Resource,
         policies: impl IntoIterator<Item = (&'a Name, &'a Policy), IntoIter: DoubleEndedIterator>,
     ) {
-        let policy =
-            Policy::choose(policies, Target::Exchange, resource.name).filter(|_| !resource.name.is_empty());
-        if let Ok(settings) = ExchangeSettings::new(resource, &self.spec, policy.map(|(_, policy)| policy)) {
+        let policy = Policy::choose(policies, Target::Exchange, resource.name)
+            .filter(|_| !resource.name.is_empty());
+        if let Ok(settings) =
+            ExchangeSettings::new(resource, &self.spec, policy.map(|(_, policy)| policy))
+        {
             self.settings = settings;
             self.policy = policy.map(|(name, _)| name.clone());
         }
@@ -313,7 +406,9 @@ impl Exchange {
 
 fn check_not_default(name: &str) -> Result<(), Error> {
     if name.is_empty() {
-        return Err(ErrorKind::AccessRefused.because("operation not permitted on the default exchange"));
+        return Err(
+            ErrorKind::AccessRefused.because("operation not permitted on the default exchange")
+        );
     }
     Ok(())
 }

@@ -10,7 +10,9 @@ use super::jobs::JobQueue;
 use crate::entry::QueueId;
 use crate::faults::{Api, Disruption, Effect, Faulted, Faults, Hit, REFUSAL};
 use crate::jms::Address;
-use crate::{Client, ConnectionId, DeliveryId, Error, ErrorKind, Message, Name, Outcome, Queues, SessionId};
+use crate::{
+    Client, ConnectionId, DeliveryId, Error, ErrorKind, Message, Name, Outcome, Queues, SessionId,
+};
 
 impl Faulted for Queues {
     fn faults(&mut self) -> &mut Faults {
@@ -18,7 +20,11 @@ impl Faulted for Queues {
     }
 
     fn refuses_send(&mut self, session: SessionId, to: &Address, message: &Message) -> bool {
-        let Some(vhost) = self.vhosts.get(self.jms.vhost()).filter(|_| !self.faults.rules.is_empty()) else {
+        let Some(vhost) = self
+            .vhosts
+            .get(self.jms.vhost())
+            .filter(|_| !self.faults.rules.is_empty())
+        else {
             return false;
         };
         let message = addressed(message.clone(), to);
@@ -26,28 +32,48 @@ impl Faulted for Queues {
         self.refuses_publish(session, &message.exchange, &route.queues)
     }
 
-    fn loses_acks(&mut self, session: SessionId, deliveries: impl Iterator<Item = DeliveryId>) -> bool {
+    fn loses_acks(
+        &mut self,
+        session: SessionId,
+        deliveries: impl Iterator<Item = DeliveryId>,
+    ) -> bool {
         !self.faults.rules.is_empty()
             && self.fault_of_acks(session, &Vec::from_iter(deliveries)) == Some(Effect::Reject)
     }
 }
 
 impl Queues {
-    pub(super) fn check_connect(&mut self, connection: ConnectionId, client: &Client) -> Result<(), Error> {
+    pub(super) fn check_connect(
+        &mut self,
+        connection: ConnectionId,
+        client: &Client,
+    ) -> Result<(), Error> {
         match self.take_fault(Api::Connect, connection, client, None, &[]) {
             Some(Effect::Reject) => Err(ErrorKind::NotAllowed.because(REFUSAL)),
             _ => Ok(()),
         }
     }
 
-    pub(super) fn refuses_publish(&mut self, session: SessionId, exchange: &Name, route: &[QueueId]) -> bool {
+    pub(super) fn refuses_publish(
+        &mut self,
+        session: SessionId,
+        exchange: &Name,
+        route: &[QueueId],
+    ) -> bool {
         if self.faults.rules.is_empty() {
             return false;
         }
-        let Some(state) = self.sessions.get(&session).filter(|it| !it.is_cut) else { return false };
+        let Some(state) = self.sessions.get(&session).filter(|it| !it.is_cut) else {
+            return false;
+        };
         let client = state.client.clone();
-        self.take_fault(Api::Publish, session.connection, &client, Some(exchange), route)
-            == Some(Effect::Reject)
+        self.take_fault(
+            Api::Publish,
+            session.connection,
+            &client,
+            Some(exchange),
+            route,
+        ) == Some(Effect::Reject)
     }
 
     /// True if these acks do not count now. Those of a transaction have passed `loses_acks`.
@@ -57,7 +83,11 @@ impl Queues {
         }
         let effect = self.fault_of_acks(session, deliveries);
         if let Some(Effect::Delay(delay)) = effect {
-            self.faults.late_acks.extend(deliveries.iter().map(|id| ((self.now + delay, *id), session)));
+            self.faults.late_acks.extend(
+                deliveries
+                    .iter()
+                    .map(|id| ((self.now + delay, *id), session)),
+            );
         }
         effect.is_some()
     }
@@ -68,7 +98,12 @@ impl Queues {
     }
 
     pub(super) fn settle_late_acks(&mut self) {
-        while let Some(entry) = self.faults.late_acks.first_entry().filter(|it| it.key().0 <= self.now) {
+        while let Some(entry) = self
+            .faults
+            .late_acks
+            .first_entry()
+            .filter(|it| it.key().0 <= self.now)
+        {
             let ((_, delivery), session) = entry.remove_entry();
             self.settle_with(session, &[delivery], Outcome::Ack, false);
         }
@@ -76,7 +111,11 @@ impl Queues {
 
     /// Takes the delayed acks of a session that ends. They were sent before its end, so they count.
     pub(super) fn take_late_acks(&mut self, session: SessionId) -> BTreeSet<DeliveryId> {
-        self.faults.late_acks.extract_if(.., |_, of| *of == session).map(|((_, id), _)| id).collect()
+        self.faults
+            .late_acks
+            .extract_if(.., |_, of| *of == session)
+            .map(|((_, id), _)| id)
+            .collect()
     }
 
     fn fault_of_acks(&mut self, id: SessionId, deliveries: &[DeliveryId]) -> Option<Effect> {
@@ -87,8 +126,18 @@ impl Queues {
         if session.is_cut {
             return Some(Effect::Reject);
         }
-        let queues = Vec::from_iter(deliveries.iter().filter_map(|it| Some(session.held.get(it.0)?.queue)));
-        self.take_fault(Api::Ack, id.connection, &session.client.clone(), None, &queues)
+        let queues = Vec::from_iter(
+            deliveries
+                .iter()
+                .filter_map(|it| Some(session.held.get(it.0)?.queue)),
+        );
+        self.take_fault(
+            Api::Ack,
+            id.connection,
+            &session.client.clone(),
+            None,
+            &queues,
+        )
     }
 
     /// Counts a hit of the oldest rule that matches, and asks for its disruption.
@@ -101,29 +150,55 @@ impl Queues {
         queues: &[QueueId],
     ) -> Option<Effect> {
         // Shovels and requests of the management API have no protocol.
-        client.protocol.filter(|protocol| *protocol != JobQueue::PROTOCOL)?;
+        client
+            .protocol
+            .filter(|protocol| *protocol != JobQueue::PROTOCOL)?;
         let ids = ["connection_name", "container_id"]
             .map(|key| client.properties.get(key).and_then(|it| it.as_str()));
-        let names = || queues.iter().filter_map(|id| Some(&self.queues.get(id)?.name));
+        let names = || {
+            queues
+                .iter()
+                .filter_map(|id| Some(&self.queues.get(id)?.name))
+        };
         let rule = self.faults.rules.iter_mut().find(|rule| {
             rule.api == api
                 && rule.hits_left > 0
-                && rule.client_id.as_deref().is_none_or(|id| ids.contains(&Some(id)))
-                && rule.exchange.as_deref().is_none_or(|name| exchange.is_some_and(|it| **it == *name))
-                && rule.queue.as_deref().is_none_or(|name| names().any(|it| **it == *name))
+                && rule
+                    .client_id
+                    .as_deref()
+                    .is_none_or(|id| ids.contains(&Some(id)))
+                && rule
+                    .exchange
+                    .as_deref()
+                    .is_none_or(|name| exchange.is_some_and(|it| **it == *name))
+                && rule
+                    .queue
+                    .as_deref()
+                    .is_none_or(|name| names().any(|it| **it == *name))
         })?;
         rule.hits_left -= 1;
         self.faults.hits.push(Hit {
             id: rule.id,
-            client_id: rule.client_id.as_deref().or(ids[0]).or(ids[1]).unwrap_or_default().to_owned(),
-            queue: rule.queue.as_deref().map(Name::from).or_else(|| names().next().cloned()),
+            client_id: rule
+                .client_id
+                .as_deref()
+                .or(ids[0])
+                .or(ids[1])
+                .unwrap_or_default()
+                .to_owned(),
+            queue: rule
+                .queue
+                .as_deref()
+                .map(Name::from)
+                .or_else(|| names().next().cloned()),
             exchange: exchange.cloned(),
         });
         let effect = rule.effect;
         match effect {
-            Effect::Delay(delay) => {
-                self.faults.disruptions.push_back((connection, Disruption::Delay(self.now + delay)))
-            }
+            Effect::Delay(delay) => self
+                .faults
+                .disruptions
+                .push_back((connection, Disruption::Delay(self.now + delay))),
             Effect::Reject if api != Api::Ack => {}
             Effect::Reject | Effect::LoseResponse => self.cut(connection),
         }
@@ -131,11 +206,19 @@ impl Queues {
     }
 
     fn cut(&mut self, connection: ConnectionId) {
-        self.faults.disruptions.push_back((connection, Disruption::Cut));
+        self.faults
+            .disruptions
+            .push_back((connection, Disruption::Cut));
         for (_, session) in self.sessions.range_mut(sessions_of(connection)) {
             session.is_cut = true;
-            for consumer in session.consumers.iter().filter_map(|id| self.consumers.get(id)) {
-                self.queues.entry(consumer.queue).and_modify(|queue| queue.expects_consumer = true);
+            for consumer in session
+                .consumers
+                .iter()
+                .filter_map(|id| self.consumers.get(id))
+            {
+                self.queues
+                    .entry(consumer.queue)
+                    .and_modify(|queue| queue.expects_consumer = true);
             }
         }
     }

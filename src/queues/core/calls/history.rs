@@ -10,13 +10,31 @@ use crate::{Destination, Message, Name, Queues};
 const HISTORY_BYTES_MAX: usize = 64 << 20;
 
 impl Queues {
-    pub(super) fn remember(&mut self, vhost: &str, exchanges: &[Name], message: &Message, has_one_key: bool) {
+    pub(super) fn remember(
+        &mut self,
+        vhost: &str,
+        exchanges: &[Name],
+        message: &Message,
+        has_one_key: bool,
+    ) {
         let (message, value) = self.store.detach(message);
-        let headers = message.properties.headers.as_ref().map_or(0, |headers| headers.0.len());
-        let remembered = Remembered { message, bytes: value.len() + 320 + 48 * headers, has_one_key };
+        let headers = message
+            .properties
+            .headers
+            .as_ref()
+            .map_or(0, |headers| headers.0.len());
+        let remembered = Remembered {
+            message,
+            bytes: value.len() + 320 + 48 * headers,
+            has_one_key,
+        };
         for name in exchanges {
-            let exchange = self.vhosts.get_mut(vhost).and_then(|vhost| vhost.exchanges.get_mut(name));
-            let Some(Router::RecentHistory(history)) = exchange.and_then(|it| it.router.as_deref_mut())
+            let exchange = self
+                .vhosts
+                .get_mut(vhost)
+                .and_then(|vhost| vhost.exchanges.get_mut(name));
+            let Some(Router::RecentHistory(history)) =
+                exchange.and_then(|it| it.router.as_deref_mut())
             else {
                 continue;
             };
@@ -28,20 +46,37 @@ impl Queues {
                 let text = format_args!(
                     "{resource} keeps fewer messages than its length, because all histories have {limit} MiB."
                 );
-                self.warnings.add("shortened histories", resource.to_string(), text);
+                self.warnings
+                    .add("shortened histories", resource.to_string(), text);
             }
         }
     }
 
     /// Gives the destination of a new binding the source's history, if it has one.
-    pub(super) fn replay_history(&mut self, vhost: &Name, source: &Name, destination: &Destination) {
-        let exchange = self.vhosts.get(vhost).and_then(|vhost| vhost.exchanges.get(source));
-        let Some(Router::RecentHistory(history)) = exchange.and_then(|it| it.router.as_deref()) else {
+    pub(super) fn replay_history(
+        &mut self,
+        vhost: &Name,
+        source: &Name,
+        destination: &Destination,
+    ) {
+        let exchange = self
+            .vhosts
+            .get(vhost)
+            .and_then(|vhost| vhost.exchanges.get(source));
+        let Some(Router::RecentHistory(history)) = exchange.and_then(|it| it.router.as_deref())
+        else {
             return;
         };
         let is_traced = self.trace.is_watched();
-        for Remembered { message, has_one_key, .. } in history.messages.clone() {
-            let Some(state) = self.vhosts.get(vhost) else { return };
+        for Remembered {
+            message,
+            has_one_key,
+            ..
+        } in history.messages.clone()
+        {
+            let Some(state) = self.vhosts.get(vhost) else {
+                return;
+            };
             let mut route = match destination {
                 Destination::Queue(name) => Route::to(state.queues.get(name).copied()),
                 Destination::Exchange(name) => state.route(name, &message, has_one_key, is_traced),
@@ -51,7 +86,16 @@ impl Queues {
                 route.exchanges.insert(0, source.clone());
             }
             let has_died = message.header("x-death").is_some();
-            self.place(vhost, &message, route, Origin { has_died, has_one_key, ..Origin::default() });
+            self.place(
+                vhost,
+                &message,
+                route,
+                Origin {
+                    has_died,
+                    has_one_key,
+                    ..Origin::default()
+                },
+            );
         }
     }
 }

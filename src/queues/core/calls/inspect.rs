@@ -11,8 +11,8 @@ use crate::session::{Held, Outgoing, Pending};
 use crate::store::{Mark, Store};
 use crate::traffic::Occasion;
 use crate::{
-    ConnectionId, ConsumerId, DropReason, EntryState, EntryView, Error, Event, Message, MessageId, Queues,
-    SessionId,
+    ConnectionId, ConsumerId, DropReason, EntryState, EntryView, Error, Event, Message, MessageId,
+    Queues, SessionId,
 };
 
 /// A read takes no further message once their bodies have this many bytes.
@@ -27,14 +27,22 @@ impl Queues {
         queue: &str,
     ) -> impl Iterator<Item = EntryView> + use<'a> {
         self.lookup(vhost, queue).into_iter().flat_map(|queue| {
-            let unsent = self.unsent(queue.id).into_iter().filter_map(|held| queue.held.get(held.message.0));
-            unsent.chain(queue.ready.iter()).map(|entry| self.entry_view(&entry, None))
+            let unsent = self
+                .unsent(queue.id)
+                .into_iter()
+                .filter_map(|held| queue.held.get(held.message.0));
+            unsent
+                .chain(queue.ready.iter())
+                .map(|entry| self.entry_view(&entry, None))
         })
     }
 
     /// The messages of a queue that a client has got and not settled, oldest first.
     pub fn delivered_entries(&self, vhost: &str, queue: &str) -> Vec<EntryView> {
-        let Some(queue) = self.lookup(vhost, queue).filter(|queue| queue.held.len() > 0) else {
+        let Some(queue) = self
+            .lookup(vhost, queue)
+            .filter(|queue| queue.held.len() > 0)
+        else {
             return Vec::new();
         };
         let unsent = self.unsent(queue.id);
@@ -44,29 +52,36 @@ impl Queues {
             all.filter(|held| !unsent.iter().any(|other| other.id == held.id))
                 .for_each(|held| holders.insert(Holder(held.message, id.connection)));
         }
-        let view = |Holder(message, holder)| Some(self.entry_view(&queue.held.get(message.0)?, Some(holder)));
+        let view = |Holder(message, holder)| {
+            Some(self.entry_view(&queue.held.get(message.0)?, Some(holder)))
+        };
         holders.iter().filter_map(view).collect()
     }
 
     /// The number of a queue's held messages that have not left the server, as when the journal has not stored them yet.
     pub fn unsent_count(&self, vhost: &str, queue: &str) -> u64 {
         self.lookup(vhost, queue).map_or(0, |queue| {
-            self.unsent(queue.id).iter().filter(|held| queue.held.get(held.message.0).is_some()).count()
-                as u64
+            self.unsent(queue.id)
+                .iter()
+                .filter(|held| queue.held.get(held.message.0).is_some())
+                .count() as u64
         })
     }
 
     /// The messages that a consumer has got and not settled, oldest first. Those of a stream too.
     pub fn consumer_entries(&self, consumer: ConsumerId) -> impl Iterator<Item = EntryView> {
         let state = self.consumers.get(&consumer);
-        let session = state.and_then(|state| Some((state.session, self.sessions.get(&state.session)?)));
+        let session =
+            state.and_then(|state| Some((state.session, self.sessions.get(&state.session)?)));
         session.into_iter().flat_map(move |(id, session)| {
             // Deliveries leave in the order of their ids.
             let first_unsent = session.unsent().next();
-            let sent =
-                session.held.iter().take_while(move |held| first_unsent.is_none_or(|first| held.id < first));
-            sent.filter(move |held| held.consumer == Some(consumer) && held.needs_ack).filter_map(
-                move |held| {
+            let sent = session
+                .held
+                .iter()
+                .take_while(move |held| first_unsent.is_none_or(|first| held.id < first));
+            sent.filter(move |held| held.consumer == Some(consumer) && held.needs_ack)
+                .filter_map(move |held| {
                     let queue = self.queues.get(&held.queue)?;
                     Some(match queue.held.get(held.message.0) {
                         Some(entry) => self.entry_view(&entry, Some(id.connection)),
@@ -79,22 +94,31 @@ impl Queues {
                             expires_at: None,
                         },
                     })
-                },
-            )
+                })
         })
     }
 
     /// The number of a consumer's deliveries that have left the server and wait for their ack.
     pub fn consumer_unacked(&self, consumer: ConsumerId) -> u32 {
-        let Some(state) = self.consumers.get(&consumer) else { return 0 };
-        let outputs = self.sessions.get(&state.session).into_iter().flat_map(|session| &session.outputs);
+        let Some(state) = self.consumers.get(&consumer) else {
+            return 0;
+        };
+        let outputs = self
+            .sessions
+            .get(&state.session)
+            .into_iter()
+            .flat_map(|session| &session.outputs);
         let is_own = |pending: &&Pending| matches!(pending, Pending::Delivery(it) if it.consumer == Some(consumer) && it.needs_ack);
-        state.unacked.saturating_sub(outputs.filter(is_own).count() as u32)
+        state
+            .unacked
+            .saturating_sub(outputs.filter(is_own).count() as u32)
     }
 
     /// A message, if it is in memory or in the recording. There its body may be cut.
     pub fn message_in_memory(&self, id: MessageId) -> Option<&Arc<Message>> {
-        self.store.message(id).or_else(|| Some(&self.recording()?.message(id)?.content.as_ref()?.message))
+        self.store
+            .message(id)
+            .or_else(|| Some(&self.recording()?.message(id)?.content.as_ref()?.message))
     }
 
     /// Shows those of these messages that a queue has, whether ready or not, and changes nothing. One `Output::Delivery` will follow
@@ -108,9 +132,13 @@ impl Queues {
         let id = self.inspected(session, queue)?.id;
         let (unsent, mut views, mut bytes) = (self.unsent(id), Vec::new(), 0);
         for message in messages {
-            let Some(queue) = self.queues.get(&id) else { break };
+            let Some(queue) = self.queues.get(&id) else {
+                break;
+            };
             let held = queue.held.get(message.0);
-            let Some(entry) = held.or_else(|| ready_entry(queue, *message)) else { continue };
+            let Some(entry) = held.or_else(|| ready_entry(queue, *message)) else {
+                continue;
+            };
             if bytes >= READ_BYTES_MAX {
                 return Ok((views, true));
             }
@@ -121,9 +149,13 @@ impl Queues {
             }
             views.push(view);
             // Looking at a message does not wait for its commit.
-            let outgoing = Outgoing { mark: Mark::default(), ..outgoing(&mut self.store, queue, &entry, 0) };
+            let outgoing = Outgoing {
+                mark: Mark::default(),
+                ..outgoing(&mut self.store, queue, &entry, 0)
+            };
             if let Some(state) = self.sessions.get_mut(&session) {
-                self.agenda.send(session, state, Pending::Delivery(outgoing));
+                self.agenda
+                    .send(session, state, Pending::Delivery(outgoing));
             }
         }
         Ok((views, false))
@@ -138,8 +170,12 @@ impl Queues {
     ) -> Result<bool, Error> {
         let id = self.inspected(session, queue)?.id;
         Ok(self.change(session, |queues| {
-            let Some(queue) = queues.queues.get_mut(&id) else { return false };
-            let Some(entry) = queue.take_ready(message) else { return false };
+            let Some(queue) = queues.queues.get_mut(&id) else {
+                return false;
+            };
+            let Some(entry) = queue.take_ready(message) else {
+                return false;
+            };
             queues.agenda.touch(queue);
             queues.discard(id, &entry, DropReason::Purged);
             true
@@ -176,16 +212,24 @@ impl Queues {
         if !is_replaced {
             self.make_ready(id, entry, false);
         }
-        self.queues.get_mut(&id).into_iter().for_each(|queue| self.agenda.touch(queue));
+        self.queues
+            .get_mut(&id)
+            .into_iter()
+            .for_each(|queue| self.agenda.touch(queue));
         self.run();
         Some(is_replaced)
     }
 
     fn inspected(&self, session: SessionId, name: &str) -> Result<&Queue, Error> {
         let vhost = &self.scope(session)?.0.client.vhost;
-        let queue = self.lookup(vhost, name).ok_or_else(|| not_found(queue_named(vhost, name)))?;
+        let queue = self
+            .lookup(vhost, name)
+            .ok_or_else(|| not_found(queue_named(vhost, name)))?;
         match queue.topic() {
-            Some(_) => unsupported(format!("browsing not supported by stream queues {}", queue.resource())),
+            Some(_) => unsupported(format!(
+                "browsing not supported by stream queues {}",
+                queue.resource()
+            )),
             None => Ok(queue),
         }
     }
@@ -194,10 +238,21 @@ impl Queues {
     fn unsent(&self, queue: QueueId) -> Vec<Held> {
         let mut all = IdMap::default();
         // A session with outputs is in one of these lists.
-        for id in self.agenda.waiting_sessions.iter().chain(&self.agenda.listed) {
-            let Some(session) = self.sessions.get(id) else { continue };
-            let unsent = session.unsent().filter_map(|delivery| session.held.get(delivery.0));
-            unsent.filter(|held| held.queue == queue).for_each(|held| all.insert(held));
+        for id in self
+            .agenda
+            .waiting_sessions
+            .iter()
+            .chain(&self.agenda.listed)
+        {
+            let Some(session) = self.sessions.get(id) else {
+                continue;
+            };
+            let unsent = session
+                .unsent()
+                .filter_map(|delivery| session.held.get(delivery.0));
+            unsent
+                .filter(|held| held.queue == queue)
+                .for_each(|held| all.insert(held));
         }
         all.iter().collect()
     }

@@ -39,7 +39,12 @@ impl JobQueue {
             if bytes >= PAGE_BYTES {
                 break;
             }
-            rows.push((added, entry.message.0, state, progress.remove(&entry.message).unwrap_or_default()));
+            rows.push((
+                added,
+                entry.message.0,
+                state,
+                progress.remove(&entry.message).unwrap_or_default(),
+            ));
             if known.binary_search(&entry.message.0).is_err() {
                 bytes += HEAD_BYTES + u64::from(entry.body_bytes);
                 self.show(queues, reader, &entry);
@@ -51,9 +56,13 @@ impl JobQueue {
     /// Keeps a delivery's progress for as long as the session holds it. False if it does not.
     pub fn set_progress(&self, queues: &mut Queues, delivery: DeliveryId, text: &str) -> bool {
         let is_held = self.held(queues, delivery).is_some();
-        let Some(session) = queues.sessions.get_mut(&self.session).filter(|_| is_held) else { return false };
+        let Some(session) = queues.sessions.get_mut(&self.session).filter(|_| is_held) else {
+            return false;
+        };
         if session.progress.len() > 2 * session.held.len() {
-            session.progress.retain(|id, _| session.held.get(*id).is_some());
+            session
+                .progress
+                .retain(|id, _| session.held.get(*id).is_some());
         }
         session.progress.insert(delivery.0, text.to_owned());
         true
@@ -61,31 +70,59 @@ impl JobQueue {
 
     /// The id of the first message of the job that this one has. It stays the same when the job moves.
     pub(super) fn added(queues: &Queues, message: MessageId) -> u64 {
-        queues.store.first_messages.get(&message).copied().unwrap_or(message.0)
+        queues
+            .store
+            .first_messages
+            .get(&message)
+            .copied()
+            .unwrap_or(message.0)
     }
 
-    fn oldest(&self, queues: &Queues, only: Option<u8>, after: u64, count: usize) -> Vec<(u64, u8, Entry)> {
-        let Some([main, delayed, failed]) = self.parts(queues) else { return Vec::new() };
+    fn oldest(
+        &self,
+        queues: &Queues,
+        only: Option<u8>,
+        after: u64,
+        count: usize,
+    ) -> Vec<(u64, u8, Entry)> {
+        let Some([main, delayed, failed]) = self.parts(queues) else {
+            return Vec::new();
+        };
         let [waiting, later, active, dead] = STATES;
         let ready = [(waiting, main), (later, delayed), (dead, failed)].into_iter();
         let lists = ready
             .flat_map(|(state, queue)| queue.ready.levels().map(move |level| (state, level)))
             .chain([(active, &main.held), (dead, &failed.held)]);
         // A job that has moved may be anywhere after its first place.
-        let reach = if queues.store.first_messages.is_empty() { count } else { usize::MAX };
+        let reach = if queues.store.first_messages.is_empty() {
+            count
+        } else {
+            usize::MAX
+        };
         let is_wanted = |state| only.is_none_or(|only| only == state);
-        let stored = lists.filter(|(state, _)| is_wanted(*state)).flat_map(|(state, list)| {
-            list.iter_from(after.saturating_add(1)).take(reach).map(move |entry| (state, entry))
-        });
-        let leaving = [(waiting, delayed), (dead, main)].into_iter().filter(|(state, _)| is_wanted(*state));
-        let leaving =
-            leaving.flat_map(|(state, queue)| queue.leaving.iter().map(move |it| (state, it.entry)));
+        let stored = lists
+            .filter(|(state, _)| is_wanted(*state))
+            .flat_map(|(state, list)| {
+                list.iter_from(after.saturating_add(1))
+                    .take(reach)
+                    .map(move |entry| (state, entry))
+            });
+        let leaving = [(waiting, delayed), (dead, main)]
+            .into_iter()
+            .filter(|(state, _)| is_wanted(*state));
+        let leaving = leaving
+            .flat_map(|(state, queue)| queue.leaving.iter().map(move |it| (state, it.entry)));
 
         let (mut latest_first, mut entries) = (BinaryHeap::new(), Vec::new());
         for (state, entry) in stored.chain(leaving) {
             let added = Self::added(queues, entry.message);
             let is_full = latest_first.len() >= count;
-            if added <= after || is_full && latest_first.peek().is_none_or(|(latest, _)| added >= *latest) {
+            if added <= after
+                || is_full
+                    && latest_first
+                        .peek()
+                        .is_none_or(|(latest, _)| added >= *latest)
+            {
                 continue;
             }
             match is_full.then(|| latest_first.pop()).flatten() {
@@ -99,7 +136,11 @@ impl JobQueue {
                 }
             }
         }
-        latest_first.into_sorted_vec().into_iter().map(|(_, at)| entries[at]).collect()
+        latest_first
+            .into_sorted_vec()
+            .into_iter()
+            .map(|(_, at)| entries[at])
+            .collect()
     }
 
     /// Looking at a job does not wait for its commit.
@@ -108,8 +149,13 @@ impl JobQueue {
         if let Some(queue) = id.and_then(|id| queues.queues.get(&id))
             && let Some(session) = queues.sessions.get_mut(&reader)
         {
-            let shown = Outgoing { mark: Mark::default(), ..outgoing(&mut queues.store, queue, entry, 0) };
-            queues.agenda.send(reader, session, Pending::Delivery(shown));
+            let shown = Outgoing {
+                mark: Mark::default(),
+                ..outgoing(&mut queues.store, queue, entry, 0)
+            };
+            queues
+                .agenda
+                .send(reader, session, Pending::Delivery(shown));
         }
     }
 }

@@ -30,7 +30,10 @@ impl JobPause {
     }
 
     pub(super) fn end(&mut self) {
-        *self = Self { revision: self.revision + 1, ..Self::default() };
+        *self = Self {
+            revision: self.revision + 1,
+            ..Self::default()
+        };
     }
 
     pub(super) fn shorten(&mut self, by: Duration) {
@@ -48,7 +51,8 @@ impl JobPause {
         }
         let first = u64::from(backoff_ms).max(BACKOFF_MS.0);
         let backoff = (first << self.streak.saturating_sub(1).min(16)).min(first.max(BACKOFF_MS.1));
-        let until = now + Duration::from_millis(wait_ms.filter(|ms| *ms > 0).map_or(backoff, u64::from));
+        let until =
+            now + Duration::from_millis(wait_ms.filter(|ms| *ms > 0).map_or(backoff, u64::from));
         if self.refusal.is_none_or(|(_, end)| end < until) {
             self.refusal = Some((status, until));
         }
@@ -59,7 +63,9 @@ impl JobQueue {
     /// The pause of these jobs.
     pub fn pause(&self, queues: &Queues) -> JobPause {
         let queue = queues.lookup(VHOST, self.queue(false));
-        queue.and_then(|queue| queue.job_pause.as_deref().copied()).unwrap_or_default()
+        queue
+            .and_then(|queue| queue.job_pause.as_deref().copied())
+            .unwrap_or_default()
     }
 
     /// After a success, the next pause is short again.
@@ -72,7 +78,9 @@ impl JobQueue {
 
     /// Replaces it, and delivers jobs if it has ended.
     pub fn set_pause(&self, queues: &mut Queues, pause: JobPause) {
-        let id = queues.lookup(VHOST, self.queue(false)).map(|queue| queue.id);
+        let id = queues
+            .lookup(VHOST, self.queue(false))
+            .map(|queue| queue.id);
         if let Some(queue) = id.and_then(|id| queues.queues.get_mut(&id)) {
             queue.job_pause = Some(Box::new(pause));
             queues.agenda.touch(queue);

@@ -12,8 +12,8 @@ use crate::queue::Queue;
 use crate::session::Held;
 use crate::store::Mark;
 use crate::{
-    Binding, ConsumerId, ConsumerSpec, Delivery, DeliveryId, Destination, DropReason, Error, ExchangeSpec,
-    Message, MessageId, Name, Outcome, QueueSpec, Queues, SessionId, Table, Value,
+    Binding, ConsumerId, ConsumerSpec, Delivery, DeliveryId, Destination, DropReason, Error,
+    ExchangeSpec, Message, MessageId, Name, Outcome, QueueSpec, Queues, SessionId, Table, Value,
 };
 
 /// The key of the exchange's binding, which names the format of the jobs.
@@ -91,43 +91,81 @@ impl JobQueue {
 
     /// Opens the session, and declares what is missing.
     pub fn open(queues: &mut Queues, session: SessionId, name: &str) -> Result<Self, Error> {
-        let (name, failed): (Name, Name) =
-            (format!("{PREFIX}{name}").into(), format!("{FAILED_PREFIX}{name}").into());
+        let (name, failed): (Name, Name) = (
+            format!("{PREFIX}{name}").into(),
+            format!("{FAILED_PREFIX}{name}").into(),
+        );
         queues.store.changes.is_on = true;
         queues.open_session(session);
-        queues.sessions.entry(session).and_modify(|it| it.runs_jobs = true);
+        queues
+            .sessions
+            .entry(session)
+            .and_modify(|it| it.runs_jobs = true);
         let exchange = queues.scope(session)?.1.exchanges.get(&name);
         let known = [FORMAT, FORMAT_WITH_FILES, FORMAT_WITH_PIECES];
-        let is_newer = |key: &Bytes| key.starts_with(b"jobs-") && known.iter().all(|format| key != format);
+        let is_newer =
+            |key: &Bytes| key.starts_with(b"jobs-") && known.iter().all(|format| key != format);
         if exchange.is_some_and(|it| it.bindings.iter().any(|it| is_newer(&it.key))) {
             return refuse("a newer version of tabmq has stored them");
         }
-        let table = |all: &[(&str, &str)]| all.iter().map(|(key, text)| (*key, Value::text(text))).collect();
+        let table = |all: &[(&str, &str)]| {
+            all.iter()
+                .map(|(key, text)| (*key, Value::text(text)))
+                .collect()
+        };
         let all = [
             ("x-queue-type", "classic"),
             ("x-dead-letter-exchange", ""),
             ("x-dead-letter-routing-key", &failed),
         ];
         for (queue, arguments) in [(&name, table(&all)), (&failed, table(&all[..1]))] {
-            let spec = QueueSpec { durable: true, arguments, ..QueueSpec::default() };
+            let spec = QueueSpec {
+                durable: true,
+                arguments,
+                ..QueueSpec::default()
+            };
             queues.declare_queue(session, queue, Some(spec))?;
         }
-        let (kind, arguments) = ("x-delayed-message".into(), table(&[("x-delayed-type", "fanout")]));
-        let spec = ExchangeSpec { kind, durable: true, arguments, ..ExchangeSpec::default() };
+        let (kind, arguments) = (
+            "x-delayed-message".into(),
+            table(&[("x-delayed-type", "fanout")]),
+        );
+        let spec = ExchangeSpec {
+            kind,
+            durable: true,
+            arguments,
+            ..ExchangeSpec::default()
+        };
         queues.declare_exchange(session, &name, Some(spec))?;
         if let Some(id) = queues.lookup(VHOST, &name).map(|queue| queue.id) {
-            queues.queues.get_mut(&id).into_iter().for_each(|queue| queue.next_job = Some(0));
+            queues
+                .queues
+                .get_mut(&id)
+                .into_iter()
+                .for_each(|queue| queue.next_job = Some(0));
         }
         queues.bind(session, &name, binding(&name, FORMAT))?;
-        Ok(Self { session, name, failed, consumer: None, index: BTreeMap::new(), unindexed: 0 })
+        Ok(Self {
+            session,
+            name,
+            failed,
+            consumer: None,
+            index: BTreeMap::new(),
+            unindexed: 0,
+        })
     }
 
     /// Calls `changed` with the names of the jobs whose counts, list or pause may have changed since the last call. Returns true if
     /// a part of any jobs may have been deleted.
     pub fn take_changes(queues: &mut Queues, changed: &mut dyn FnMut(&str)) -> bool {
         for id in queues.store.changes.queues.drain(..) {
-            let Some(Queue { name, .. }) = queues.queues.get(&id).map(Box::as_ref) else { continue };
-            if let Some(name) = name.strip_prefix(PREFIX).or_else(|| name.strip_prefix(FAILED_PREFIX)) {
+            let Some(Queue { name, .. }) = queues.queues.get(&id).map(Box::as_ref) else {
+                continue;
+            };
+            if let Some(name) = name
+                .strip_prefix(PREFIX)
+                .or_else(|| name.strip_prefix(FAILED_PREFIX))
+            {
                 changed(name);
             }
         }
@@ -136,14 +174,25 @@ impl JobQueue {
 
     /// The id of a delivered job.
     pub fn id_of(delivery: &Delivery) -> String {
-        let id = delivery.message.header(fields::GROUP_ID).and_then(Value::as_str);
-        id.map_or_else(|| format!("{UNNAMED}{}", delivery.message_id.0), str::to_owned)
+        let id = delivery
+            .message
+            .header(fields::GROUP_ID)
+            .and_then(Value::as_str);
+        id.map_or_else(
+            || format!("{UNNAMED}{}", delivery.message_id.0),
+            str::to_owned,
+        )
     }
 
     /// As `added`, also for a job that is gone by now.
     pub fn added_of(delivery: &Delivery) -> u64 {
-        let first = delivery.message.header(jobs::ADDED).and_then(Value::as_integer);
-        first.map_or(delivery.message_id.0, |first| (first as u64).min(delivery.message_id.0))
+        let first = delivery
+            .message
+            .header(jobs::ADDED)
+            .and_then(Value::as_integer);
+        first.map_or(delivery.message_id.0, |first| {
+            (first as u64).min(delivery.message_id.0)
+        })
     }
 
     /// The numbers of waiting, delayed, active and failed jobs. `None` if somebody has deleted a part.
@@ -161,12 +210,17 @@ impl JobQueue {
     /// Grows with each job that arrives or starts. With the counts, that shows every change of the list.
     pub fn revision(&self, queues: &Queues) -> u64 {
         let parts = self.parts(queues).into_iter().flatten();
-        parts.map(|queue| queue.counters.published + queue.counters.delivered).sum()
+        parts
+            .map(|queue| queue.counters.published + queue.counters.delivered)
+            .sum()
     }
 
     /// Keeps jobs from the session, or ends that.
     pub fn set_silent(&self, queues: &mut Queues, is_silent: bool) {
-        queues.sessions.entry(self.session).and_modify(|it| it.is_silent = is_silent);
+        queues
+            .sessions
+            .entry(self.session)
+            .and_modify(|it| it.is_silent = is_silent);
         queues.resume(self.session);
         queues.run();
     }
@@ -175,18 +229,27 @@ impl JobQueue {
     pub fn has_room(&self, queues: &Queues) -> bool {
         self.consumer.is_some()
             && !self.pause(queues).holds()
-            && queues.sessions.get(&self.session).is_some_and(|it| it.limited < it.prefetch)
+            && queues
+                .sessions
+                .get(&self.session)
+                .is_some_and(|it| it.limited < it.prefetch)
     }
 
     /// Sets how many jobs the session may hold.
     pub fn set_limit(&mut self, queues: &mut Queues, limit: u32) -> Result<(), Error> {
         if limit == 0 {
-            self.consumer.take().into_iter().for_each(|consumer| queues.cancel(consumer));
+            self.consumer
+                .take()
+                .into_iter()
+                .for_each(|consumer| queues.cancel(consumer));
             return Ok(());
         }
         queues.set_session_prefetch(self.session, limit)?;
         if self.consumer.is_none() {
-            let spec = ConsumerSpec { tag: "worker".into(), ..ConsumerSpec::default() };
+            let spec = ConsumerSpec {
+                tag: "worker".into(),
+                ..ConsumerSpec::default()
+            };
             let consumer = queues.consume(self.session, &self.name, spec)?;
             queues.start(*self.consumer.insert(consumer));
         }
@@ -195,21 +258,39 @@ impl JobQueue {
 
     /// Publishes a new job that is due after `delay` ms.
     pub fn add(&self, queues: &mut Queues, id: &str, new: NewJob, delay: u32) -> Result<(), Error> {
-        let mut headers = Table::from_iter([(fields::JOB_OPTIONS, Value::Text(new.options.into()))]);
+        let mut headers =
+            Table::from_iter([(fields::JOB_OPTIONS, Value::Text(new.options.into()))]);
         if let Some(files) = new.files {
-            let format = if new.has_pieces { FORMAT_WITH_PIECES } else { FORMAT_WITH_FILES };
+            let format = if new.has_pieces {
+                FORMAT_WITH_PIECES
+            } else {
+                FORMAT_WITH_FILES
+            };
             queues.bind(self.session, &self.name, binding(&self.name, format))?;
             headers.set(jobs::FILES, Value::Text(files.into()));
         }
-        let mut job = Message { body: new.body, ..Message::default() };
+        let mut job = Message {
+            body: new.body,
+            ..Message::default()
+        };
         (job.properties.content_type, job.properties.headers) =
             (Some(new.content_type.into()), Some(headers));
         self.put(queues, id, job, Some(delay))
     }
 
     /// Publishes a job that is due after `delay` ms, or with `None`, has failed.
-    fn put(&self, queues: &mut Queues, id: &str, mut job: Message, delay: Option<u32>) -> Result<(), Error> {
-        let queue = if delay.is_some() { &self.name } else { &self.failed };
+    fn put(
+        &self,
+        queues: &mut Queues,
+        id: &str,
+        mut job: Message,
+        delay: Option<u32>,
+    ) -> Result<(), Error> {
+        let queue = if delay.is_some() {
+            &self.name
+        } else {
+            &self.failed
+        };
         (job.exchange, job.routing_key) = (Name::default(), queue.to_string().into());
         (job.properties.delivery_mode, job.properties.expiration) = (Some(2), None);
         let headers = job.properties.headers.get_or_insert_default();
@@ -218,7 +299,14 @@ impl JobQueue {
         if let Some(ms @ 1..) = delay {
             headers.set("x-delay", Value::I64(ms.into()));
             return queues
-                .publish(self.session, Message { exchange: self.name.clone(), ..job }, None)
+                .publish(
+                    self.session,
+                    Message {
+                        exchange: self.name.clone(),
+                        ..job
+                    },
+                    None,
+                )
                 .map(drop);
         }
         queues.check_publish(self.session, &job)?;
@@ -263,7 +351,10 @@ impl JobQueue {
             return None;
         }
         let delivery = DeliveryId(queues.next_id());
-        let (queue, session) = (queues.queues.get_mut(&at)?, queues.sessions.get_mut(&self.session)?);
+        let (queue, session) = (
+            queues.queues.get_mut(&at)?,
+            queues.sessions.get_mut(&self.session)?,
+        );
         let entry = queue.take_ready(entry.message)?;
         queue.hold(entry);
         queues.store.changes.note(at);
@@ -280,7 +371,13 @@ impl JobQueue {
     }
 
     /// Deletes a job that has succeeded, also if its worker had lost it meanwhile. False if the job was gone.
-    pub fn finish(&mut self, queues: &mut Queues, delivery: DeliveryId, id: &str, added: u64) -> bool {
+    pub fn finish(
+        &mut self,
+        queues: &mut Queues,
+        delivery: DeliveryId,
+        id: &str,
+        added: u64,
+    ) -> bool {
         if self.held(queues, delivery).is_some() {
             queues.settle(self.session, &[delivery], Outcome::Ack);
             return true;
@@ -295,14 +392,20 @@ impl JobQueue {
 
     /// Deletes a job. A running one stays, unless `also_running`. Its worker then still holds the delivery.
     pub fn remove(&mut self, queues: &mut Queues, id: &str, also_running: bool) -> bool {
-        self.find(queues, id).is_some_and(|(at, entry)| delete(queues, at, entry.message, also_running))
+        self.find(queues, id)
+            .is_some_and(|(at, entry)| delete(queues, at, entry.message, also_running))
     }
 
     /// Deletes all jobs.
     pub fn clear(&self, queues: &mut Queues) {
         let all = Vec::from_iter(self.parts(queues).into_iter().flatten().flat_map(|queue| {
             let leaving = queue.leaving.iter().map(|it| it.entry);
-            queue.ready.iter().chain(queue.held.iter()).chain(leaving).map(|entry| (queue.id, entry.message))
+            queue
+                .ready
+                .iter()
+                .chain(queue.held.iter())
+                .chain(leaving)
+                .map(|entry| (queue.id, entry.message))
         }));
         for (at, message) in all {
             delete(queues, at, message, true);
@@ -318,19 +421,31 @@ impl JobQueue {
     /// True if the job with this id has failed.
     pub fn has_failed(&mut self, queues: &Queues, id: &str) -> bool {
         let failed = self.parts(queues).map(|[.., failed]| failed.id);
-        self.find(queues, id).is_some_and(|(at, _)| Some(at) == failed)
+        self.find(queues, id)
+            .is_some_and(|(at, _)| Some(at) == failed)
     }
 
     /// The message of a delivery that the session still holds, unless the job was cancelled.
     pub fn held(&self, queues: &mut Queues, delivery: DeliveryId) -> Option<MessageId> {
         let held = queues.sessions.get(&self.session)?.held.get(delivery.0)?;
         // `get` would decode a packed chunk each time.
-        Some(queues.queues.get_mut(&held.queue)?.held.get_mut(held.message.0)?.message)
+        Some(
+            queues
+                .queues
+                .get_mut(&held.queue)?
+                .held
+                .get_mut(held.message.0)?
+                .message,
+        )
     }
 
     /// The session's deliveries whose jobs were cancelled.
     pub fn cancelled(&self, queues: &mut Queues) -> Vec<DeliveryId> {
-        let all = queues.sessions.get(&self.session).into_iter().flat_map(|session| session.held.iter());
+        let all = queues
+            .sessions
+            .get(&self.session)
+            .into_iter()
+            .flat_map(|session| session.held.iter());
         let mut all = Vec::from_iter(all.map(|held| held.id));
         all.retain(|id| self.held(queues, *id).is_none());
         all
@@ -343,19 +458,29 @@ impl JobQueue {
 
     /// True while the session holds a job.
     pub fn is_working(&self, queues: &Queues) -> bool {
-        queues.sessions.get(&self.session).is_some_and(|session| session.held.len() > 0)
+        queues
+            .sessions
+            .get(&self.session)
+            .is_some_and(|session| session.held.len() > 0)
     }
 
     /// The next failed jobs, oldest first.
     pub fn failed_after(&self, queues: &Queues, after: u64, count: usize) -> Vec<MessageId> {
-        let levels = queues.lookup(VHOST, &self.failed).into_iter().flat_map(|queue| queue.ready.levels());
+        let levels = queues
+            .lookup(VHOST, &self.failed)
+            .into_iter()
+            .flat_map(|queue| queue.ready.levels());
         let mut bytes = 0;
         let has_room = |entry: &Entry| {
             bytes += u64::from(entry.body_bytes);
             bytes - u64::from(entry.body_bytes) < PAGE_BYTES
         };
         let later = levels.flat_map(|level| level.iter_from(after.saturating_add(1)));
-        later.take(count).take_while(has_room).map(|entry| entry.message).collect()
+        later
+            .take(count)
+            .take_while(has_room)
+            .map(|entry| entry.message)
+            .collect()
     }
 
     /// The name of the queue of failed jobs, or of the other one.
@@ -365,15 +490,28 @@ impl JobQueue {
 
     pub(super) fn parts<'a>(&self, queues: &'a Queues) -> Option<[&'a Queue; 3]> {
         let exchange = queues.vhosts.get(VHOST)?.exchanges.get(&self.name)?;
-        exchange.bindings.iter().find(|binding| binding.key == FORMAT)?;
+        exchange
+            .bindings
+            .iter()
+            .find(|binding| binding.key == FORMAT)?;
         let delayed = queues.queues.get(&exchange.delayed?)?;
-        Some([queues.lookup(VHOST, &self.name)?, delayed, queues.lookup(VHOST, &self.failed)?])
+        Some([
+            queues.lookup(VHOST, &self.name)?,
+            delayed,
+            queues.lookup(VHOST, &self.failed)?,
+        ])
     }
 
     fn find(&mut self, queues: &Queues, id: &str) -> Option<(QueueId, Entry)> {
         let parts = self.parts(queues)?;
-        let lists =
-            || parts.iter().flat_map(|it| it.ready.levels().chain([&it.held]).map(|list| (it.id, list)));
+        let lists = || {
+            parts.iter().flat_map(|it| {
+                it.ready
+                    .levels()
+                    .chain([&it.held])
+                    .map(|list| (it.id, list))
+            })
+        };
         if self.index.len() > 2 * lists().map(|(_, list)| list.len()).sum::<usize>() {
             (self.index, self.unindexed) = (BTreeMap::new(), 0);
         }
@@ -385,9 +523,18 @@ impl JobQueue {
         }
         let hash = fields::group_named(id.as_bytes());
         let place = |message: u64| lists().find_map(|(at, list)| Some((at, list.get(message)?)));
-        let unnamed = || place(id.strip_prefix(UNNAMED)?.parse().ok()?).filter(|(_, entry)| entry.group == 0);
-        let leaving =
-            |queue: &&Queue| Some((queue.id, queue.leaving.iter().find(|it| it.entry.group == hash)?.entry));
+        let unnamed =
+            || place(id.strip_prefix(UNNAMED)?.parse().ok()?).filter(|(_, entry)| entry.group == 0);
+        let leaving = |queue: &&Queue| {
+            Some((
+                queue.id,
+                queue
+                    .leaving
+                    .iter()
+                    .find(|it| it.entry.group == hash)?
+                    .entry,
+            ))
+        };
         (self.index.get(&hash).and_then(|message| place(message.0)))
             .or_else(unnamed)
             .or_else(|| parts.iter().find_map(leaving))
@@ -397,20 +544,35 @@ impl JobQueue {
 /// Lets the message that replaces `old` keep the job's place in the list.
 pub(super) fn keep_place(job: &mut Message, old: MessageId) {
     if job.header(jobs::ADDED).is_none() {
-        job.properties.headers.get_or_insert_default().set(jobs::ADDED, Value::I64(old.0 as i64));
+        job.properties
+            .headers
+            .get_or_insert_default()
+            .set(jobs::ADDED, Value::I64(old.0 as i64));
     }
 }
 
 fn binding(name: &Name, format: &'static str) -> Binding {
-    Binding { destination: Destination::Queue(name.clone()), key: format.into(), arguments: Table::default() }
+    Binding {
+        destination: Destination::Queue(name.clone()),
+        key: format.into(),
+        arguments: Table::default(),
+    }
 }
 
 fn delete(queues: &mut Queues, at: QueueId, message: MessageId, also_running: bool) -> bool {
-    let Some(queue) = queues.queues.get_mut(&at) else { return false };
-    let entry =
-        queue.take_ready(message).or_else(|| also_running.then(|| queue.take_held(message))?).or_else(|| {
-            let leaving =
-                queue.leaving.remove(queue.leaving.iter().position(|it| it.entry.message == message)?)?;
+    let Some(queue) = queues.queues.get_mut(&at) else {
+        return false;
+    };
+    let entry = queue
+        .take_ready(message)
+        .or_else(|| also_running.then(|| queue.take_held(message))?)
+        .or_else(|| {
+            let leaving = queue.leaving.remove(
+                queue
+                    .leaving
+                    .iter()
+                    .position(|it| it.entry.message == message)?,
+            )?;
             if leaving.is_leased {
                 queues.store.end_lease(message);
             }

@@ -59,8 +59,12 @@ impl Queues {
     /// The journal has tombstones with these keys that were written ahead. If another server wrote them, the messages are still here.
     pub fn removals_found(&mut self, keys: &[Bytes]) {
         for key in keys {
-            let Ok(Key::Entry(id, message)) = Key::read(key) else { continue };
-            let Some(queue) = self.queues.get_mut(&id) else { continue };
+            let Ok(Key::Entry(id, message)) = Key::read(key) else {
+                continue;
+            };
+            let Some(queue) = self.queues.get_mut(&id) else {
+                continue;
+            };
             if let Some(entry) = queue.take_ready(message) {
                 self.remove_settled_elsewhere(id, &entry);
             } else if queue.held.get(message.0).is_some() {
@@ -72,9 +76,22 @@ impl Queues {
 
     /// Writes the tombstones again, because this server may have copied the message's records since.
     pub(super) fn remove_settled_elsewhere(&mut self, id: QueueId, entry: &Entry) {
-        let Some(queue) = self.queues.get_mut(&id) else { return };
-        self.trace.record(queue, entry.message, StepKind::Acked { client: None, is_kept: false });
-        self.trace.emit(queue, |vhost, queue| Event::Acked { vhost, queue, message: entry.message });
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
+        self.trace.record(
+            queue,
+            entry.message,
+            StepKind::Acked {
+                client: None,
+                is_kept: false,
+            },
+        );
+        self.trace.emit(queue, |vhost, queue| Event::Acked {
+            vhost,
+            queue,
+            message: entry.message,
+        });
         self.agenda.touch(queue);
         self.store.remove_acked(id, entry);
     }
@@ -106,7 +123,10 @@ impl Queues {
             for id in self.rewrite.take().into_iter().flat_map(|pass| pass.leased) {
                 self.store.end_lease(id);
             }
-            let sessions = self.sessions.iter().filter(|(_, session)| !session.outputs.is_empty());
+            let sessions = self
+                .sessions
+                .iter()
+                .filter(|(_, session)| !session.outputs.is_empty());
             for session in Vec::from_iter(sessions.map(|(id, _)| *id)) {
                 self.recall_uncommitted(session);
             }
@@ -140,7 +160,9 @@ impl Queues {
     /// Takes back the deliveries to consumers that wait for a commit, so that they hold up neither the session nor its prefetch.
     /// Those behind them go back too, which keeps the order.
     fn recall_uncommitted(&mut self, id: SessionId) {
-        let Some(session) = self.sessions.get_mut(&id) else { return };
+        let Some(session) = self.sessions.get_mut(&id) else {
+            return;
+        };
         let (mut recalled, mut consumers) = (Vec::new(), SortedSet::new());
         session.outputs.retain(|pending| match pending {
             Pending::Delivery(outgoing)
@@ -155,14 +177,20 @@ impl Queues {
             }
             _ => true,
         });
-        session.output_bytes -= recalled.iter().map(|outgoing| u64::from(outgoing.body_bytes)).sum::<u64>();
+        session.output_bytes -= recalled
+            .iter()
+            .map(|outgoing| u64::from(outgoing.body_bytes))
+            .sum::<u64>();
         session.refund(recalled.len());
         self.agenda.list(id, session);
         for outgoing in recalled {
             if outgoing.message.is_none() {
                 self.store.end_lease(outgoing.message_id);
             }
-            if let Some(held) = outgoing.id.and_then(|delivery| self.take_delivery(id, delivery)) {
+            if let Some(held) = outgoing
+                .id
+                .and_then(|delivery| self.take_delivery(id, delivery))
+            {
                 self.requeue(held.queue, held.message, false);
             }
         }
@@ -174,17 +202,31 @@ impl Queues {
             return;
         }
         self.store.rewrite_definitions();
-        let begin = |horizon| Rewrite { horizon, next: MessageId(0), leased: Vec::new() };
-        let Some(mut pass) = self.rewrite.take().or_else(|| self.store.rewrite_horizon().map(begin)) else {
+        let begin = |horizon| Rewrite {
+            horizon,
+            next: MessageId(0),
+            leased: Vec::new(),
+        };
+        let Some(mut pass) = self
+            .rewrite
+            .take()
+            .or_else(|| self.store.rewrite_horizon().map(begin))
+        else {
             return;
         };
         while !self.store.is_rewriting() {
             if pass.leased.is_empty() {
                 pass.leased = self.store.lease_old(pass.next, pass.horizon);
             }
-            let Some(last) = pass.leased.last() else { return };
+            let Some(last) = pass.leased.last() else {
+                return;
+            };
             pass.next = MessageId(last.0 + 1);
-            if pass.leased.iter().any(|id| self.store.fetched(*id).is_none()) {
+            if pass
+                .leased
+                .iter()
+                .any(|id| self.store.fetched(*id).is_none())
+            {
                 break;
             }
             for (id, entries) in self.entries_of(&std::mem::take(&mut pass.leased)) {
@@ -202,10 +244,19 @@ impl Queues {
     fn entries_of(&self, messages: &[MessageId]) -> SortedMap<MessageId, Vec<(QueueId, Entry)>> {
         let mut found = SortedMap::new();
         found.extend(messages.iter().map(|id| (*id, Vec::new())));
-        let (Some(first), Some(last)) = (messages.first(), messages.last()) else { return found };
+        let (Some(first), Some(last)) = (messages.first(), messages.last()) else {
+            return found;
+        };
         for queue in self.queues.values() {
-            for entries in queue.ready.levels().chain([&queue.held, &queue.dead.entries]) {
-                for entry in entries.iter_from(first.0).take_while(|entry| entry.message <= *last) {
+            for entries in queue
+                .ready
+                .levels()
+                .chain([&queue.held, &queue.dead.entries])
+            {
+                for entry in entries
+                    .iter_from(first.0)
+                    .take_while(|entry| entry.message <= *last)
+                {
                     if let Some(entries) = found.get_mut(&entry.message) {
                         entries.push((queue.id, entry));
                     }

@@ -8,7 +8,8 @@ use crate::amqp1::TYPED;
 use crate::session::{Held, Link, Pending};
 use crate::store::{AMENDED_BYTES_MAX, ANNOTATIONS_MAX};
 use crate::{
-    ConsumerId, DeliveryId, Links, MessageFilter, Outcome, Queues, ReaderId, SessionId, Table, TopicRequest,
+    ConsumerId, DeliveryId, Links, MessageFilter, Outcome, Queues, ReaderId, SessionId, Table,
+    TopicRequest,
 };
 
 /// So many steps of a filter count as one more entry that was passed over.
@@ -18,7 +19,9 @@ const RESERVED: [&str; 4] = ["x-tabmq-", "x-jms-", "x-job-", "x-death"];
 
 impl Links for Queues {
     fn set_credit(&mut self, id: SessionId, credit: u32) {
-        let Some(session) = self.sessions.get_mut(&id) else { return };
+        let Some(session) = self.sessions.get_mut(&id) else {
+            return;
+        };
         let (waiting, consumer) = (session.unsent().count(), session.consumers.first().copied());
         session.link.get_or_insert_default();
         session.credit = Some((credit as usize).saturating_sub(waiting) as i64);
@@ -31,16 +34,26 @@ impl Links for Queues {
     }
 
     fn drain(&mut self, id: SessionId) {
-        let Some(session) = self.sessions.get_mut(&id) else { return };
-        let Some(link) = &mut session.link else { return self.barrier(id, false) };
+        let Some(session) = self.sessions.get_mut(&id) else {
+            return;
+        };
+        let Some(link) = &mut session.link else {
+            return self.barrier(id, false);
+        };
         link.drains += 1;
         self.agenda.draining.insert(id);
         if let Some(consumer) = session.consumers.first()
-            && let Some(queue) = self.consumers.get(consumer).and_then(|it| self.queues.get(&it.queue))
+            && let Some(queue) = self
+                .consumers
+                .get(consumer)
+                .and_then(|it| self.queues.get(&it.queue))
             && queue.topic().is_some()
         {
             link.unanswered += 1;
-            self.topics.requests.push_back(TopicRequest::Credit { reader: ReaderId(consumer.0), records: 0 });
+            self.topics.requests.push_back(TopicRequest::Credit {
+                reader: ReaderId(consumer.0),
+                records: 0,
+            });
         }
     }
 
@@ -54,17 +67,34 @@ impl Links for Queues {
     ) {
         annotations.0.retain(|(name, _)| {
             let name = name.strip_prefix(TYPED.as_bytes()).unwrap_or(name);
-            name.starts_with(b"x-") && !RESERVED.iter().any(|prefix| name.starts_with(prefix.as_bytes()))
+            name.starts_with(b"x-")
+                && !RESERVED
+                    .iter()
+                    .any(|prefix| name.starts_with(prefix.as_bytes()))
         });
-        let annotations = detach(&annotations).ok().filter(|it| it.0.len() <= 2 * ANNOTATIONS_MAX.0);
+        let annotations = detach(&annotations)
+            .ok()
+            .filter(|it| it.0.len() <= 2 * ANNOTATIONS_MAX.0);
         for delivery in deliveries {
-            let Some(held) = self.sessions.get(&id).and_then(|it| it.held.get(delivery.0)) else { continue };
+            let Some(held) = self
+                .sessions
+                .get(&id)
+                .and_then(|it| it.held.get(delivery.0))
+            else {
+                continue;
+            };
             if has_failed {
                 self.count_failure(&held);
             }
-            let Some(queue) = self.queues.get(&held.queue).filter(|it| it.is_quorum()) else { continue };
+            let Some(queue) = self.queues.get(&held.queue).filter(|it| it.is_quorum()) else {
+                continue;
+            };
             let fits = annotations.as_ref().is_some_and(|annotations| {
-                annotations.0.is_empty() || self.store.amendments.merge(held.queue, held.message, annotations)
+                annotations.0.is_empty()
+                    || self
+                        .store
+                        .amendments
+                        .merge(held.queue, held.message, annotations)
             });
             if !fits {
                 let (resource, (count, bytes)) = (queue.resource(), ANNOTATIONS_MAX);
@@ -74,10 +104,18 @@ impl Links for Queues {
                     bytes >> 10,
                     AMENDED_BYTES_MAX >> 20
                 );
-                self.warnings.add("queues with too many annotations", resource.to_string(), text);
+                self.warnings.add(
+                    "queues with too many annotations",
+                    resource.to_string(),
+                    text,
+                );
             }
         }
-        let outcome = if is_undeliverable { Outcome::Reject } else { Outcome::Requeue };
+        let outcome = if is_undeliverable {
+            Outcome::Reject
+        } else {
+            Outcome::Requeue
+        };
         self.settle_with(id, deliveries, outcome, true);
     }
 
@@ -97,8 +135,14 @@ impl Links for Queues {
 impl Queues {
     /// Call it before the entry returns or dies, which stores the count.
     pub(super) fn count_failure(&mut self, held: &Held) {
-        if self.queues.get(&held.queue).is_some_and(|queue| queue.is_quorum()) {
-            self.store.amendments.add_failures(held.queue, held.message, 1);
+        if self
+            .queues
+            .get(&held.queue)
+            .is_some_and(|queue| queue.is_quorum())
+        {
+            self.store
+                .amendments
+                .add_failures(held.queue, held.message, 1);
         }
     }
 
@@ -122,13 +166,19 @@ impl Queues {
             let consumer = self.consumers.get(&id)?;
             let session = self.sessions.get_mut(&consumer.session)?;
             let is_full = session.is_full();
-            let link = session.link.as_mut().filter(|link| !is_full && !link.is_paused)?;
-            let Some(record) = link.records.pop_front() else { return Some(()) };
+            let link = session
+                .link
+                .as_mut()
+                .filter(|link| !is_full && !link.is_paused)?;
+            let Some(record) = link.records.pop_front() else {
+                return Some(());
+            };
             let mut is_wanted = true;
             if let (Some(filter), Some(message)) = (&link.filter, &record.message) {
                 let mut steps = 0;
                 is_wanted = filter.matches(message, self.clients_skew.date(self.now), &mut steps);
-                self.agenda.routed_on += 1 + (steps / STEPS_PER_ENTRY).min(ROUTED_ON_MAX as u64) as usize;
+                self.agenda.routed_on +=
+                    1 + (steps / STEPS_PER_ENTRY).min(ROUTED_ON_MAX as u64) as usize;
                 if self.agenda.routed_on >= ROUTED_ON_MAX {
                     link.is_paused = true;
                     self.agenda.defer(self.queues.get_mut(&consumer.queue)?);
@@ -142,18 +192,27 @@ impl Queues {
 
     /// Goes on with a filter that has had its share of work.
     pub(super) fn unpause(&mut self, consumer: ConsumerId) {
-        if self.link_of(consumer).is_some_and(|link| std::mem::take(&mut link.is_paused)) {
+        if self
+            .link_of(consumer)
+            .is_some_and(|link| std::mem::take(&mut link.is_paused))
+        {
             self.offer(consumer);
         }
     }
 
     pub(super) fn link_of(&mut self, consumer: ConsumerId) -> Option<&mut Link> {
-        self.sessions.get_mut(&self.consumers.get(&consumer)?.session)?.link.as_deref_mut()
+        self.sessions
+            .get_mut(&self.consumers.get(&consumer)?.session)?
+            .link
+            .as_deref_mut()
     }
 
     /// True if a link has credit for a message that is there, but has to wait for something.
     fn expects_more(&self, id: SessionId) -> Option<bool> {
-        let session = self.sessions.get(&id).filter(|session| !session.is_full())?;
+        let session = self
+            .sessions
+            .get(&id)
+            .filter(|session| !session.is_full())?;
         let (link, consumer) = (session.link.as_ref()?, session.consumers.first()?);
         let queue = self.queues.get(&self.consumers.get(consumer)?.queue)?;
         Some(if !queue.is_active(*consumer) {
@@ -161,7 +220,10 @@ impl Queues {
         } else if queue.topic().is_some() {
             link.unanswered > 0 || !link.records.is_empty()
         } else {
-            queue.ready.first(|entry| self.store.can_deliver(entry)).is_some()
+            queue
+                .ready
+                .first(|entry| self.store.can_deliver(entry))
+                .is_some()
                 && (queue.selection.subscribers == 0 || self.is_searching(id))
         })
     }
@@ -169,22 +231,33 @@ impl Queues {
     /// Undoes the last delivery that waits in a session.
     fn take_back(&mut self, id: SessionId) -> Option<()> {
         let session = self.sessions.get_mut(&id)?;
-        let last = session.outputs.iter().rposition(|pending| matches!(pending, Pending::Delivery(_)))?;
-        let Pending::Delivery(outgoing) = session.outputs.remove(last)? else { return None };
+        let last = session
+            .outputs
+            .iter()
+            .rposition(|pending| matches!(pending, Pending::Delivery(_)))?;
+        let Pending::Delivery(outgoing) = session.outputs.remove(last)? else {
+            return None;
+        };
         session.output_bytes -= u64::from(outgoing.body_bytes);
         self.agenda.list(id, session);
         if outgoing.message.is_none() {
             self.store.end_lease(outgoing.message_id);
         }
         let delivery = outgoing.id?;
-        if self.queues.get(&outgoing.queue).is_some_and(|queue| queue.topic().is_some()) {
+        if self
+            .queues
+            .get(&outgoing.queue)
+            .is_some_and(|queue| queue.topic().is_some())
+        {
             session.link.as_mut()?.records.push_front(outgoing);
         }
         let held = self.take_delivery(id, delivery)?;
         let mut entry = self.take_entry(held.queue, held.message)?;
         let queue = self.queues.get(&held.queue)?;
         // Only a redelivered message may reach a consumer after a later one, or exceed a length limit.
-        entry.is_redelivered |= queue.last_run.is_none_or(|(last, since)| last != id || since > delivery)
+        entry.is_redelivered |= queue
+            .last_run
+            .is_none_or(|(last, since)| last != id || since > delivery)
             || queue.refuses(entry.body_bytes as usize);
         self.make_ready(held.queue, entry, false);
         Some(())

@@ -18,17 +18,26 @@ impl Queues {
     /// Takes the journal's records, in order, before any other call. What is kept is copied.
     pub fn load(&mut self, offset: i64, record: Record) -> Result<(), LoadError> {
         let result = self.store.load(&mut self.loading, offset, &record);
-        result.map_err(|LoadError(why)| LoadError(format!("at offset {offset} of the journal, {why}")))
+        result.map_err(|LoadError(why)| {
+            LoadError(format!("at offset {offset} of the journal, {why}"))
+        })
     }
 
     /// Ends loading. After an empty journal it makes the virtual host `/` and the user guest. Messages expire at the next `tick`.
     pub fn loaded(&mut self, now: Instant) -> Result<(), LoadError> {
         self.now = self.now.max(now);
-        self.store.journal.skip_ids(now.max(self.skew.date(now)).0.saturating_mul(IDS_PER_MS).min(1 << 52));
+        self.store.journal.skip_ids(
+            now.max(self.skew.date(now))
+                .0
+                .saturating_mul(IDS_PER_MS)
+                .min(1 << 52),
+        );
         let is_incomplete = self.store.is_incomplete();
         let definitions = self.store.loaded_definitions(&mut self.loading);
         let is_new = definitions.is_empty();
-        let is_old = definitions.iter().any(|(key, value)| record::is_first_format(key, value));
+        let is_old = definitions
+            .iter()
+            .any(|(key, value)| record::is_first_format(key, value));
         let (mut orphans, mut positions) = (Vec::new(), SortedMap::new());
         let mut has_policies = false;
         for (key, value) in definitions {
@@ -40,7 +49,11 @@ impl Queues {
             if is_incomplete {
                 self.repair_vhost_of(&definition)?;
             }
-            if is_old && let Definition::Queue { vhost, name, spec, .. } = &definition {
+            if is_old
+                && let Definition::Queue {
+                    vhost, name, spec, ..
+                } = &definition
+            {
                 self.keep_old_rules(vhost, name, &spec.arguments)?;
             }
             if !self.restore(definition, &mut positions)? {
@@ -51,17 +64,24 @@ impl Queues {
         if is_incomplete {
             self.repair_queues()?;
         }
-        self.store.loaded(std::mem::take(&mut self.loading), |queue, entry, has_content| {
-            let Some(queue) = self.queues.get_mut(&queue).filter(|queue| queue.topic().is_none()) else {
-                return false;
-            };
-            if has_content {
-                queue.add(entry);
-            } else {
-                self.trace.dropped(queue, entry.message, DropReason::Lost);
-            }
-            true
-        });
+        self.store.loaded(
+            std::mem::take(&mut self.loading),
+            |queue, entry, has_content| {
+                let Some(queue) = self
+                    .queues
+                    .get_mut(&queue)
+                    .filter(|queue| queue.topic().is_none())
+                else {
+                    return false;
+                };
+                if has_content {
+                    queue.add(entry);
+                } else {
+                    self.trace.dropped(queue, entry.message, DropReason::Lost);
+                }
+                true
+            },
+        );
         for id in Vec::from_iter(self.queues.keys().copied()) {
             self.create_topic(id, None);
             self.open_source(id, positions.remove(&id).unwrap_or_default());
@@ -69,32 +89,52 @@ impl Queues {
         self.list_for_dead_letters();
         let has_lost_users = is_incomplete && self.users.is_empty();
         if has_lost_users {
-            self.repairs.push("no user is left, so guest was created with the password guest".into());
+            self.repairs
+                .push("no user is left, so guest was created with the password guest".into());
         }
         if is_new || has_lost_users {
             self.put_vhost(
                 "/",
-                VhostSpec { description: "Default virtual host".into(), ..VhostSpec::default() },
+                VhostSpec {
+                    description: "Default virtual host".into(),
+                    ..VhostSpec::default()
+                },
             )?;
             let salt = (self.random() as u32).to_be_bytes();
-            self.put_user("guest", User::new(b"guest", salt, vec!["administrator".into()]))?;
+            self.put_user(
+                "guest",
+                User::new(b"guest", salt, vec!["administrator".into()]),
+            )?;
             self.put_permission("/", "guest", Permission::new(".*", ".*", ".*")?)?;
         }
-        self.store.define(record::key(record::FORMAT, &[]), record::format());
+        self.store
+            .define(record::key(record::FORMAT, &[]), record::format());
         self.choose_jms_vhost();
         Ok(())
     }
 
     /// Marks the policy that 0.3.0 chose for a queue, if today's rules would change the queue's settings.
-    fn keep_old_rules(&mut self, vhost: &str, queue: &str, arguments: &Table) -> Result<(), LoadError> {
-        let Some(Vhost { policies, .. }) = self.vhosts.get_mut(vhost) else { return Ok(()) };
+    fn keep_old_rules(
+        &mut self,
+        vhost: &str,
+        queue: &str,
+        arguments: &Table,
+    ) -> Result<(), LoadError> {
+        let Some(Vhost { policies, .. }) = self.vhosts.get_mut(vhost) else {
+            return Ok(());
+        };
         let target = QueueType::of(queue_named(vhost, queue), arguments)?.target();
-        let matching = policies.iter_mut().filter(|(_, policy)| policy.is_for(target) && policy.fits(queue));
+        let matching = policies
+            .iter_mut()
+            .filter(|(_, policy)| policy.is_for(target) && policy.fits(queue));
         if let Some((name, policy)) = matching.max_by_key(|(_, policy)| policy.priority)
             && policy.differed_for(target, arguments)
         {
             policy.has_old_rules = true;
-            self.store.define(record::key(record::POLICY, &[vhost, name]), record::policy(policy));
+            self.store.define(
+                record::key(record::POLICY, &[vhost, name]),
+                record::policy(policy),
+            );
         }
         Ok(())
     }
@@ -108,26 +148,51 @@ impl Queues {
         match definition {
             Definition::Vhost { name, spec } => drop(self.vhosts.insert(name, Vhost::new(spec))),
             Definition::User { name, user } => drop(self.users.insert(name, user)),
-            Definition::Permission { vhost, user, permission } => {
-                let Some(vhost) = self.vhosts.get_mut(&vhost).filter(|_| self.users.contains_key(&user))
+            Definition::Permission {
+                vhost,
+                user,
+                permission,
+            } => {
+                let Some(vhost) = self
+                    .vhosts
+                    .get_mut(&vhost)
+                    .filter(|_| self.users.contains_key(&user))
                 else {
                     return Ok(false);
                 };
                 vhost.permissions.insert(user, permission);
             }
-            Definition::Policy { vhost, name, policy } => {
+            Definition::Policy {
+                vhost,
+                name,
+                policy,
+            } => {
                 self.audit_policy(&vhost, &name, &policy);
-                let Some(vhost) = self.vhosts.get_mut(&vhost) else { return Ok(false) };
+                let Some(vhost) = self.vhosts.get_mut(&vhost) else {
+                    return Ok(false);
+                };
                 vhost.policies.insert(name, policy);
             }
-            Definition::Exchange { vhost, name, spec, delayed } => {
+            Definition::Exchange {
+                vhost,
+                name,
+                spec,
+                delayed,
+            } => {
                 if !self.vhosts.contains_key(&vhost) {
                     return Ok(false);
                 }
                 let settings = ExchangeSettings::new(exchange_named(&vhost, &name), &spec, None)?;
                 self.insert_exchange(&vhost, name, Exchange::new(spec, settings), delayed);
             }
-            Definition::Queue { vhost, name, id, spec, owns_topic, is_separate } => {
+            Definition::Queue {
+                vhost,
+                name,
+                id,
+                spec,
+                owns_topic,
+                is_separate,
+            } => {
                 if !self.vhosts.contains_key(&vhost) {
                     return Ok(false);
                 }
@@ -139,15 +204,27 @@ impl Queues {
                 };
                 self.insert_queue(Queue::new(self.now, id, vhost, name, role, kind, spec));
             }
-            Definition::Binding { vhost, source, binding, rank } => {
-                let has_source =
-                    self.vhosts.get(&vhost).is_some_and(|vhost| vhost.exchanges.contains_key(&source));
+            Definition::Binding {
+                vhost,
+                source,
+                binding,
+                rank,
+            } => {
+                let has_source = self
+                    .vhosts
+                    .get(&vhost)
+                    .is_some_and(|vhost| vhost.exchanges.contains_key(&source));
                 if !has_source || self.is_durable(&vhost, &binding.destination).is_none() {
                     return Ok(false);
                 }
                 self.insert_binding(&vhost, source, binding, rank);
             }
-            Definition::Position { queue, partition, offset, topic_id } => {
+            Definition::Position {
+                queue,
+                partition,
+                offset,
+                topic_id,
+            } => {
                 if !self.queues.contains_key(&queue) {
                     return Ok(false);
                 }
@@ -156,7 +233,9 @@ impl Queues {
                 positions.offsets.insert(partition, offset);
             }
             Definition::Format => {}
-            Definition::Parameter { key, parameter } => return Ok(self.restore_parameter(key, parameter)?),
+            Definition::Parameter { key, parameter } => {
+                return Ok(self.restore_parameter(key, parameter)?);
+            }
         }
         Ok(true)
     }

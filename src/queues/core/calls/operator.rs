@@ -8,7 +8,8 @@ use crate::access::{Access, Hashing};
 use crate::store::record;
 use crate::vhost::Vhost;
 use crate::{
-    Client, ConnectionId, Destination, Error, ErrorKind, Output, Permission, Policy, Queues, User, VhostSpec,
+    Client, ConnectionId, Destination, Error, ErrorKind, Output, Permission, Policy, Queues, User,
+    VhostSpec,
 };
 
 /// The most policies of a virtual host. Each of its queues and exchanges is tried with all of them.
@@ -17,12 +18,18 @@ const POLICIES_MAX: usize = 1000;
 impl Queues {
     /// Adds a virtual host, or changes what is said about it.
     pub fn put_vhost(&mut self, name: &str, spec: VhostSpec) -> Result<bool, Error> {
-        if let Some(kind) =
-            spec.default_queue_type.as_deref().filter(|it| !["classic", "quorum", "stream"].contains(it))
+        if let Some(kind) = spec
+            .default_queue_type
+            .as_deref()
+            .filter(|it| !["classic", "quorum", "stream"].contains(it))
         {
             return refuse(format!("unknown queue type '{kind}'"));
         }
-        let value = record::vhost(&spec.description, &spec.tags, spec.default_queue_type.as_deref());
+        let value = record::vhost(
+            &spec.description,
+            &spec.tags,
+            spec.default_queue_type.as_deref(),
+        );
         self.define(record::VHOST, &[name], value)?;
         if let Some(vhost) = self.vhosts.get_mut(name) {
             vhost.spec = spec;
@@ -41,36 +48,53 @@ impl Queues {
         self.delete_parameters(name);
         let vhost = self.vhosts.get(name).ok_or_else(|| no_vhost(name))?;
         for user in vhost.permissions.keys() {
-            self.store.undefine(&record::key(record::PERMISSION, &[name, user]));
+            self.store
+                .undefine(&record::key(record::PERMISSION, &[name, user]));
         }
         for policy in vhost.policies.keys() {
-            self.store.undefine(&record::key(record::POLICY, &[name, policy]));
+            self.store
+                .undefine(&record::key(record::POLICY, &[name, policy]));
         }
         for exchange in Vec::from_iter(vhost.exchanges.keys().cloned()) {
             self.remove_destination(name, Destination::Exchange(exchange));
         }
-        for queue in self.vhosts.remove(name).into_iter().flat_map(|vhost| vhost.queues.into_values()) {
+        for queue in self
+            .vhosts
+            .remove(name)
+            .into_iter()
+            .flat_map(|vhost| vhost.queues.into_values())
+        {
             self.remove_queue(queue, None);
         }
-        self.evict_all(|client| *client.vhost == *name, &format!("vhost '{name}' is deleted"));
+        self.evict_all(
+            |client| *client.vhost == *name,
+            &format!("vhost '{name}' is deleted"),
+        );
         self.forget_permits();
         Ok(())
     }
 
     /// Adds or replaces a user. The user's connections stay.
     pub fn put_user(&mut self, name: &str, user: User) -> Result<bool, Error> {
-        let value = record::user(user.hashing == Hashing::Sha512, &user.password_hash, &user.tags);
+        let value = record::user(
+            user.hashing == Hashing::Sha512,
+            &user.password_hash,
+            &user.tags,
+        );
         self.define(record::USER, &[name], value)?;
         Ok(self.users.insert(name.into(), user).is_none())
     }
 
     /// Deletes a user with all permissions, and evicts the user's connections.
     pub fn delete_user(&mut self, name: &str) -> Result<(), Error> {
-        self.users.remove(name).ok_or_else(|| missing("user", name))?;
+        self.users
+            .remove(name)
+            .ok_or_else(|| missing("user", name))?;
         self.store.undefine(&record::key(record::USER, &[name]));
         for (vhost_name, vhost) in &mut self.vhosts {
             if vhost.permissions.remove(name).is_some() {
-                self.store.undefine(&record::key(record::PERMISSION, &[vhost_name, name]));
+                self.store
+                    .undefine(&record::key(record::PERMISSION, &[vhost_name, name]));
             }
         }
         self.evict_all(
@@ -82,21 +106,41 @@ impl Queues {
     }
 
     /// Sets what a user may do in a virtual host, from the next call on.
-    pub fn put_permission(&mut self, vhost: &str, user: &str, permission: Permission) -> Result<bool, Error> {
+    pub fn put_permission(
+        &mut self,
+        vhost: &str,
+        user: &str,
+        permission: Permission,
+    ) -> Result<bool, Error> {
         self.vhost_mut(vhost)?;
         self.users.get(user).ok_or_else(|| missing("user", user))?;
         let rights = [Access::Configure, Access::Write, Access::Read];
-        rights.into_iter().try_for_each(|access| check_pattern(permission.pattern(access)))?;
-        let patterns = [Access::Configure, Access::Write, Access::Read].map(|it| permission.pattern(it));
-        self.define(record::PERMISSION, &[vhost, user], record::permission(patterns))?;
+        rights
+            .into_iter()
+            .try_for_each(|access| check_pattern(permission.pattern(access)))?;
+        let patterns =
+            [Access::Configure, Access::Write, Access::Read].map(|it| permission.pattern(it));
+        self.define(
+            record::PERMISSION,
+            &[vhost, user],
+            record::permission(patterns),
+        )?;
         self.forget_permits();
-        Ok(self.vhost_mut(vhost)?.permissions.insert(user.into(), permission).is_none())
+        Ok(self
+            .vhost_mut(vhost)?
+            .permissions
+            .insert(user.into(), permission)
+            .is_none())
     }
 
     /// Takes a virtual host from a user. The user's consumers go on.
     pub fn delete_permission(&mut self, vhost: &str, user: &str) -> Result<(), Error> {
-        self.vhost_mut(vhost)?.permissions.remove(user).ok_or_else(|| missing("permission of user", user))?;
-        self.store.undefine(&record::key(record::PERMISSION, &[vhost, user]));
+        self.vhost_mut(vhost)?
+            .permissions
+            .remove(user)
+            .ok_or_else(|| missing("permission of user", user))?;
+        self.store
+            .undefine(&record::key(record::PERMISSION, &[vhost, user]));
         self.forget_permits();
         Ok(())
     }
@@ -112,8 +156,16 @@ impl Queues {
     /// Refuses a policy with which this user could dead-letter the records of a topic that the user may not read.
     #[doc(hidden)]
     pub fn permit_policy(&self, vhost: &str, user: &str, policy: &Policy) -> Result<(), Error> {
-        let client = Client { user: user.into(), is_checked: true, ..Client::default() };
-        let fed = self.topics.sources.values().filter_map(|id| self.queues.get(id));
+        let client = Client {
+            user: user.into(),
+            is_checked: true,
+            ..Client::default()
+        };
+        let fed = self
+            .topics
+            .sources
+            .values()
+            .filter_map(|id| self.queues.get(id));
         fed.filter(|queue| vhost != "/" && *queue.vhost == *vhost)
             .filter(|queue| policy.is_for(queue.settings.kind.target()) && policy.fits(&queue.name))
             .filter_map(|queue| queue.settings.source_topic.as_ref())
@@ -121,13 +173,28 @@ impl Queues {
     }
 
     /// Like `put_policy`, for many policies: the existing queues and exchanges wait for `apply_policies`.
-    pub fn store_policy(&mut self, vhost: &str, name: &str, mut policy: Policy) -> Result<bool, Error> {
-        let Vhost { policies, queues, exchanges, .. } = &*self.vhost_mut(vhost)?;
+    pub fn store_policy(
+        &mut self,
+        vhost: &str,
+        name: &str,
+        mut policy: Policy,
+    ) -> Result<bool, Error> {
+        let Vhost {
+            policies,
+            queues,
+            exchanges,
+            ..
+        } = &*self.vhost_mut(vhost)?;
         if policies.len() >= POLICIES_MAX && !policies.contains_key(name) {
-            return refuse(format!("vhost '{vhost}' has {POLICIES_MAX} policies, which is the limit"));
+            return refuse(format!(
+                "vhost '{vhost}' has {POLICIES_MAX} policies, which is the limit"
+            ));
         }
         check_pattern(policy.pattern())?;
-        if policies.get(name).is_none_or(|old| old.pattern() != policy.pattern()) {
+        if policies
+            .get(name)
+            .is_none_or(|old| old.pattern() != policy.pattern())
+        {
             policy.check_cost(queues.keys().chain(exchanges.keys()).map(|name| &**name))?;
         }
         // A definitions file puts its policies again at each start.
@@ -135,7 +202,11 @@ impl Queues {
         policy.definition = detach(&policy.definition)?;
         self.define(record::POLICY, &[vhost, name], record::policy(&policy))?;
         self.audit_policy(vhost, name, &policy);
-        Ok(self.vhost_mut(vhost)?.policies.insert(name.into(), policy).is_none())
+        Ok(self
+            .vhost_mut(vhost)?
+            .policies
+            .insert(name.into(), policy)
+            .is_none())
     }
 
     /// Chooses the policy of each queue and exchange again.
@@ -148,8 +219,12 @@ impl Queues {
 
     /// Deletes a policy.
     pub fn delete_policy(&mut self, vhost: &str, name: &str) -> Result<(), Error> {
-        self.vhost_mut(vhost)?.policies.remove(name).ok_or_else(|| missing("policy", name))?;
-        self.store.undefine(&record::key(record::POLICY, &[vhost, name]));
+        self.vhost_mut(vhost)?
+            .policies
+            .remove(name)
+            .ok_or_else(|| missing("policy", name))?;
+        self.store
+            .undefine(&record::key(record::POLICY, &[vhost, name]));
         self.policy_changed(vhost, Some(name));
         self.run();
         Ok(())
@@ -158,7 +233,10 @@ impl Queues {
     /// Makes an `Output::Evicted`. False if there is no such connection.
     pub fn evict(&mut self, connection: ConnectionId, reason: &str) -> bool {
         let exists = self.connections.contains_key(&connection);
-        self.agenda.outputs.extend(exists.then(|| Output::Evicted { connection, reason: reason.into() }));
+        self.agenda.outputs.extend(exists.then(|| Output::Evicted {
+            connection,
+            reason: reason.into(),
+        }));
         exists
     }
 
@@ -169,10 +247,14 @@ impl Queues {
 
     /// Chooses again for the queues and exchanges that have this policy or fit its pattern. No others can change. With `None`, for all.
     fn policy_changed(&mut self, vhost_name: &str, changed: Option<&str>) {
-        let Some(vhost) = self.vhosts.get_mut(vhost_name) else { return };
+        let Some(vhost) = self.vhosts.get_mut(vhost_name) else {
+            return;
+        };
         let policy = changed.and_then(|name| vhost.policies.get(name));
         let is_concerned = |name: &str, current: Option<&str>| {
-            changed.is_none() || current == changed || policy.is_some_and(|policy| policy.fits(name))
+            changed.is_none()
+                || current == changed
+                || policy.is_some_and(|policy| policy.fits(name))
         };
         for (name, exchange) in &mut vhost.exchanges {
             if is_concerned(name, exchange.policy.as_deref()) {
@@ -181,7 +263,9 @@ impl Queues {
         }
         let queues = vhost.queues.values().filter_map(|id| self.queues.get(id));
         let concerned = queues.filter(|queue| is_concerned(&queue.name, queue.policy.as_deref()));
-        for (queue, before) in Vec::from_iter(concerned.map(|queue| (queue.id, queue.settings.clone()))) {
+        for (queue, before) in
+            Vec::from_iter(concerned.map(|queue| (queue.id, queue.settings.clone())))
+        {
             self.apply_queue_policy(queue);
             self.audit_retention(queue, &before);
         }
@@ -197,28 +281,40 @@ impl Queues {
         if names.contains(&"") {
             return refuse("the name is empty");
         }
-        names.iter().try_for_each(|name| check_length("the name", name.as_bytes()))?;
+        names
+            .iter()
+            .try_for_each(|name| check_length("the name", name.as_bytes()))?;
         check_size(&value)?;
         self.store.define(record::key(kind, names), value);
         Ok(())
     }
 
     fn evict_all(&mut self, is_concerned: impl Fn(&Client) -> bool, reason: &str) {
-        let concerned = self.connections.iter().filter(|(_, connection)| is_concerned(&connection.client));
+        let concerned = self
+            .connections
+            .iter()
+            .filter(|(_, connection)| is_concerned(&connection.client));
         self.agenda
             .outputs
-            .extend(concerned.map(|(id, _)| Output::Evicted { connection: *id, reason: reason.into() }));
+            .extend(concerned.map(|(id, _)| Output::Evicted {
+                connection: *id,
+                reason: reason.into(),
+            }));
     }
 
     fn forget_permits(&mut self) {
-        self.sessions.values_mut().for_each(|session| session.permitted = None);
+        self.sessions
+            .values_mut()
+            .for_each(|session| session.permitted = None);
     }
 }
 
 /// regex-lite reads PCRE's recursion as a flag. It is refused here and not when compiling, so that a stored pattern still loads.
 fn check_pattern(text: &str) -> Result<(), Error> {
     if text.contains("(?R)") {
-        return refuse(format!("invalid regular expression '{text}': recursion is not supported"));
+        return refuse(format!(
+            "invalid regular expression '{text}': recursion is not supported"
+        ));
     }
     Ok(())
 }

@@ -8,7 +8,9 @@ use crate::shovel::ShovelId;
 use crate::state::Confirm;
 use crate::stats::Stat;
 use crate::store::Fetched;
-use crate::{Delivery, DropReason, Error, Event, FAILURES, Message, Output, Queues, SessionId, Table, Value};
+use crate::{
+    Delivery, DropReason, Error, Event, FAILURES, Message, Output, Queues, SessionId, Table, Value,
+};
 
 /// The header with which a record of a stream is delivered.
 pub(super) const STREAM_OFFSET: &str = "x-stream-offset";
@@ -17,17 +19,38 @@ impl Queues {
     /// Asks for one `Output::Barrier`. It comes after the session's earlier deliveries, when what the session has declared, bound,
     /// purged or deleted is committed. With `all`, its publishes and acknowledgements must be committed too.
     pub fn barrier(&mut self, session: SessionId, all: bool) {
-        let Some(state) = self.sessions.get_mut(&session) else { return };
-        let mark = if all { state.defined.max(state.written) } else { state.defined };
-        let removed = if all { state.purged.max(state.acked) } else { state.purged };
+        let Some(state) = self.sessions.get_mut(&session) else {
+            return;
+        };
+        let mark = if all {
+            state.defined.max(state.written)
+        } else {
+            state.defined
+        };
+        let removed = if all {
+            state.purged.max(state.acked)
+        } else {
+            state.purged
+        };
         let requests = state.requests.last().copied();
         let appends = state.appends.last().copied().filter(|_| all);
-        self.agenda.send(session, state, Pending::Barrier { mark, removed, requests, appends });
+        self.agenda.send(
+            session,
+            state,
+            Pending::Barrier {
+                mark,
+                removed,
+                requests,
+                appends,
+            },
+        );
     }
 
     /// Asks for one `Output::Barrier` for this session, which need not be open, when all that was done until now is committed.
     pub fn sync(&mut self, session: SessionId) {
-        self.agenda.syncs.push_back((self.store.journal.mark(), session));
+        self.agenda
+            .syncs
+            .push_back((self.store.journal.mark(), session));
     }
 
     /// The next output. Dispatch runs only a bounded way ahead of this, and goes on here. It may make new records.
@@ -45,7 +68,12 @@ impl Queues {
     }
 
     fn next_output(&mut self) -> Option<Output> {
-        if let Some(output) = self.agenda.outputs.pop_front().or_else(|| self.pop_confirm()) {
+        if let Some(output) = self
+            .agenda
+            .outputs
+            .pop_front()
+            .or_else(|| self.pop_confirm())
+        {
             return Some(output);
         }
         loop {
@@ -59,7 +87,10 @@ impl Queues {
                 if !self.agenda.draining.is_empty() && self.end_drains() {
                     continue;
                 }
-                let sync = self.agenda.syncs.pop_front_if(|(mark, _)| self.store.journal.is_committed(*mark));
+                let sync = self
+                    .agenda
+                    .syncs
+                    .pop_front_if(|(mark, _)| self.store.journal.is_committed(*mark));
                 return sync.map(|(_, session)| Output::Barrier(session));
             }
             self.run();
@@ -101,14 +132,31 @@ impl Queues {
 
     fn pop_confirm(&mut self) -> Option<Output> {
         loop {
-            let committed =
-                self.agenda.confirms.pop_front_if(|confirm| self.store.journal.is_committed(confirm.mark));
+            let committed = self
+                .agenda
+                .confirms
+                .pop_front_if(|confirm| self.store.journal.is_committed(confirm.mark));
             let confirm = committed.or_else(|| self.agenda.due_confirms.pop_front())?;
-            let Confirm { session, serial, ticket, accepted, .. } = confirm;
-            if let Some(state) = self.sessions.get_mut(&session).filter(|it| it.serial == serial) {
+            let Confirm {
+                session,
+                serial,
+                ticket,
+                accepted,
+                ..
+            } = confirm;
+            if let Some(state) = self
+                .sessions
+                .get_mut(&session)
+                .filter(|it| it.serial == serial)
+            {
                 state.unconfirmed -= 1;
-                state.meter.counts[Stat::Confirmed] += u64::from(accepted && !state.mode.is_transactional);
-                return Some(Output::Confirm { session, ticket, accepted });
+                state.meter.counts[Stat::Confirmed] +=
+                    u64::from(accepted && !state.mode.is_transactional);
+                return Some(Output::Confirm {
+                    session,
+                    ticket,
+                    accepted,
+                });
             }
             if ShovelId::of(session.connection).is_some() {
                 self.confirm_stopped_shovel(ticket, accepted);
@@ -123,7 +171,12 @@ impl Queues {
             session.advance_barrier();
             let (store, is_cut) = (&self.store, session.is_cut);
             let pending = session.outputs.pop_front_if(|pending| match pending {
-                Pending::Barrier { mark, removed, requests, appends } => {
+                Pending::Barrier {
+                    mark,
+                    removed,
+                    requests,
+                    appends,
+                } => {
                     requests.is_none()
                         && appends.is_none()
                         && store.journal.is_committed(*mark)
@@ -132,7 +185,8 @@ impl Queues {
                 Pending::Delivery(outgoing) => {
                     !is_cut
                         && store.journal.is_committed(outgoing.mark)
-                        && (outgoing.message.is_some() || store.fetched(outgoing.message_id).is_some())
+                        && (outgoing.message.is_some()
+                            || store.fetched(outgoing.message_id).is_some())
                 }
                 Pending::Cancelled(_) | Pending::Failed(_) => true,
             });
@@ -152,7 +206,8 @@ impl Queues {
                 Some(Pending::Failed(error)) => Some(Output::Failed(id, error)),
                 Some(Pending::Delivery(outgoing)) => {
                     session.output_bytes -= u64::from(outgoing.body_bytes);
-                    self.send_off(id, outgoing).map(|delivery| Output::Delivery(id, delivery))
+                    self.send_off(id, outgoing)
+                        .map(|delivery| Output::Delivery(id, delivery))
                 }
             };
             if output.is_some() {
@@ -164,15 +219,33 @@ impl Queues {
     /// `None` if the journal has lost the message of a consumer. A get or a browse was promised a delivery, and gets an empty message
     /// with the header `x-tabmq-lost`.
     fn send_off(&mut self, session: SessionId, outgoing: Outgoing) -> Option<Delivery> {
-        let Outgoing { id, needs_ack, consumer, queue, message_id, redelivered, remaining, .. } = outgoing;
-        let mut extra_headers: Table =
-            outgoing.header.map(|(name, n)| (name, Value::I64(n))).into_iter().collect();
+        let Outgoing {
+            id,
+            needs_ack,
+            consumer,
+            queue,
+            message_id,
+            redelivered,
+            remaining,
+            ..
+        } = outgoing;
+        let mut extra_headers: Table = outgoing
+            .header
+            .map(|(name, n)| (name, Value::I64(n)))
+            .into_iter()
+            .collect();
         if outgoing.is_first_of_group {
             extra_headers.set(FIRST_OF_GROUP, Value::Bool(true));
         }
-        let message = match outgoing.message.map(Fetched::Message).or_else(|| self.store.redeem(message_id)) {
+        let message = match outgoing
+            .message
+            .map(Fetched::Message)
+            .or_else(|| self.store.redeem(message_id))
+        {
             Some(Fetched::Message(message)) => {
-                self.store.amendments.apply(queue, message_id, without_bcc(message))
+                self.store
+                    .amendments
+                    .apply(queue, message_id, without_bcc(message))
             }
             _ if consumer.is_some() => {
                 self.sessions.get_mut(&session)?.refund(1);
@@ -196,18 +269,35 @@ impl Queues {
             {
                 extra_headers.set(FAILURES, Value::I64(failures.into()));
             }
-            let offset = outgoing.header.filter(|(name, _)| *name == STREAM_OFFSET).map(|(_, offset)| offset);
+            let offset = outgoing
+                .header
+                .filter(|(name, _)| *name == STREAM_OFFSET)
+                .map(|(_, offset)| offset);
             self.report_delivery(session, &held, redelivered);
             self.record_delivery(session, &held, &message, redelivered, offset);
         }
-        if consumer.and_then(|id| self.consumers.get(&id)).is_some_and(Consumer::wants_ids) {
+        if consumer
+            .and_then(|id| self.consumers.get(&id))
+            .is_some_and(Consumer::wants_ids)
+        {
             extra_headers.set(TRACE_ID, Value::text(message_id.0.to_string()));
         }
-        if let Some(held) = id.filter(|_| !needs_ack).and_then(|id| self.take_delivery(session, id)) {
+        if let Some(held) = id
+            .filter(|_| !needs_ack)
+            .and_then(|id| self.take_delivery(session, id))
+        {
             self.acknowledge(&held);
         }
         let id = id.filter(|_| needs_ack);
-        Some(Delivery { id, consumer, message, message_id, extra_headers, redelivered, remaining })
+        Some(Delivery {
+            id,
+            consumer,
+            message,
+            message_id,
+            extra_headers,
+            redelivered,
+            remaining,
+        })
     }
 
     /// A delivery counts when it leaves, since it may wait long for the journal.
@@ -240,7 +330,11 @@ impl Queues {
 /// A message keeps `BCC` in its queues, since its dead letter is routed by it too.
 pub(super) fn without_bcc(mut message: Arc<Message>) -> Arc<Message> {
     if let Some(Value::Array(_)) = message.header("BCC") {
-        Arc::make_mut(&mut message).properties.headers.as_mut().map(|headers| headers.remove("BCC"));
+        Arc::make_mut(&mut message)
+            .properties
+            .headers
+            .as_mut()
+            .map(|headers| headers.remove("BCC"));
     }
     message
 }

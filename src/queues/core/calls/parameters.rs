@@ -32,11 +32,21 @@ impl Queues {
             return refuse("the name is empty");
         }
         let names = [component, name, author.user.unwrap_or("")];
-        names.iter().try_for_each(|name| check_length("the name", name.as_bytes()))?;
-        let value = detach(&Table::from_iter([("", value)]))?.remove("").unwrap_or(Value::Void);
+        names
+            .iter()
+            .try_for_each(|name| check_length("the name", name.as_bytes()))?;
+        let value = detach(&Table::from_iter([("", value)]))?
+            .remove("")
+            .unwrap_or(Value::Void);
         let key = key_of(vhost, component, name);
-        let spec = (component == SHOVEL).then(|| self.check_shovel(&key, &value, author)).transpose()?;
-        let mut parameter = Parameter { value, author: author.user.map(Name::from), queue: None };
+        let spec = (component == SHOVEL)
+            .then(|| self.check_shovel(&key, &value, author))
+            .transpose()?;
+        let mut parameter = Parameter {
+            value,
+            author: author.user.map(Name::from),
+            queue: None,
+        };
         check_size(&record::parameter(&parameter))?;
         let old = self.parameters.get(&key);
         let is_new = old.is_none();
@@ -58,13 +68,20 @@ impl Queues {
     }
 
     /// Deletes a parameter. A shovel stops, and what it has not published goes back to its source queue.
-    pub fn delete_parameter(&mut self, vhost: &str, component: &str, name: &str) -> Result<(), Error> {
+    pub fn delete_parameter(
+        &mut self,
+        vhost: &str,
+        component: &str,
+        name: &str,
+    ) -> Result<(), Error> {
         let key = key_of(vhost, component, name);
         if !self.parameters.contains_key(&key) {
             return Err(ErrorKind::NotFound.because(format!("no parameter '{name}'")));
         }
         self.atomically(|queues| {
-            queues.store.undefine(&record::key(record::PARAMETER, &[vhost, component, name]));
+            queues
+                .store
+                .undefine(&record::key(record::PARAMETER, &[vhost, component, name]));
             if component == SHOVEL {
                 queues.remove_shovel(&key, None);
             }
@@ -84,13 +101,17 @@ impl Queues {
         vhost: &str,
     ) -> impl Iterator<Item = (&'a Name, &'a Name, &'a Value)> + use<'a> {
         let vhost = Name::from(vhost);
-        let own =
-            self.parameters.range(key_of(&vhost, "", "")..).take_while(move |([own, ..], _)| *own == vhost);
+        let own = self
+            .parameters
+            .range(key_of(&vhost, "", "")..)
+            .take_while(move |([own, ..], _)| *own == vhost);
         own.map(|([_, component, name], parameter)| (component, name, &parameter.value))
     }
 
     pub(super) fn delete_parameters(&mut self, vhost: &str) {
-        let all = self.parameters(vhost).map(|(component, name, _)| (component.clone(), name.clone()));
+        let all = self
+            .parameters(vhost)
+            .map(|(component, name, _)| (component.clone(), name.clone()));
         for (component, name) in Vec::from_iter(all) {
             let _ = self.delete_parameter(vhost, &component, &name);
         }
@@ -98,7 +119,10 @@ impl Queues {
 
     pub(super) fn store_parameter(&mut self, key: ParameterKey, parameter: Parameter) {
         let names = key.each_ref().map(|name| &**name);
-        self.store.define(record::key(record::PARAMETER, &names), record::parameter(&parameter));
+        self.store.define(
+            record::key(record::PARAMETER, &names),
+            record::parameter(&parameter),
+        );
         self.parameters.insert(key, parameter);
     }
 
@@ -119,7 +143,12 @@ impl Queues {
         Ok(true)
     }
 
-    fn check_shovel(&self, key: &ParameterKey, value: &Value, author: Author) -> Result<ShovelSpec, Error> {
+    fn check_shovel(
+        &self,
+        key: &ParameterKey,
+        value: &Value,
+        author: Author,
+    ) -> Result<ShovelSpec, Error> {
         let name = &key[2];
         let spec = ShovelSpec::parse(name, value)?;
         for uri in spec.from.uris.iter().chain(&spec.to.uris) {
@@ -140,7 +169,9 @@ impl Queues {
             }
         }
         if self.shovels.all.len() >= SHOVELS_MAX && !self.parameters.contains_key(key) {
-            return refuse(format!("the server has {SHOVELS_MAX} shovels, which is the limit"));
+            return refuse(format!(
+                "the server has {SHOVELS_MAX} shovels, which is the limit"
+            ));
         }
         Ok(spec)
     }

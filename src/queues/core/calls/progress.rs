@@ -81,10 +81,18 @@ pub fn progress<'a>(queues: &'a Queues, topic: &str, exchange: &str) -> Progress
     let mut exchanges = Vec::new();
     for (name, vhost) in &queues.vhosts {
         if !topic.is_empty() {
-            bound.extend(subscriptions_of(vhost, topic).into_iter().map(|queue| (&**name, queue)));
+            bound.extend(
+                subscriptions_of(vhost, topic)
+                    .into_iter()
+                    .map(|queue| (&**name, queue)),
+            );
         }
         if !exchange.is_empty() {
-            bound.extend(queues_behind(vhost, exchange).into_iter().map(|queue| (&**name, queue)));
+            bound.extend(
+                queues_behind(vhost, exchange)
+                    .into_iter()
+                    .map(|queue| (&**name, queue)),
+            );
             exchanges.extend(vhost.exchanges.keys().map(|name| &**name));
         }
     }
@@ -94,7 +102,13 @@ pub fn progress<'a>(queues: &'a Queues, topic: &str, exchange: &str) -> Progress
             && !has_only_advisories(queue)
             && (queue.is_declared() || !queue.consumers.is_empty())
     });
-    let shown = shown.map(|queue| describe(queues, queue, bound.contains(&(&*queue.vhost, &*queue.name))));
+    let shown = shown.map(|queue| {
+        describe(
+            queues,
+            queue,
+            bound.contains(&(&*queue.vhost, &*queue.name)),
+        )
+    });
 
     Progress {
         date: queues.now.0,
@@ -110,11 +124,13 @@ pub fn progress<'a>(queues: &'a Queues, topic: &str, exchange: &str) -> Progress
 fn subscriptions_of<'a>(vhost: &'a Vhost, topic: &str) -> Vec<&'a str> {
     let mut queues = Vec::new();
     if let Some(exchange) = vhost.exchanges.get("amq.topic") {
-        exchange.bindings.matches(topic.as_bytes(), std::iter::empty(), None, |binding| {
-            if let Destination::Queue(name) = &binding.destination {
-                queues.push(&**name);
-            }
-        });
+        exchange
+            .bindings
+            .matches(topic.as_bytes(), std::iter::empty(), None, |binding| {
+                if let Destination::Queue(name) = &binding.destination {
+                    queues.push(&**name);
+                }
+            });
     }
     queues
 }
@@ -141,14 +157,23 @@ fn queues_behind<'a>(vhost: &'a Vhost, first: &str) -> Vec<&'a str> {
 
 /// JMS clients subscribe to advisories by themselves, and ack them late.
 fn has_only_advisories(queue: &Queue) -> bool {
-    let topics = queue.spec.arguments.get(jms::TOPICS).and_then(Value::as_str);
-    topics.is_some_and(|list| Address::parse_list(list, AddressKind::Topic).iter().all(Address::is_advisory))
+    let topics = queue
+        .spec
+        .arguments
+        .get(jms::TOPICS)
+        .and_then(Value::as_str);
+    topics.is_some_and(|list| {
+        Address::parse_list(list, AddressKind::Topic)
+            .iter()
+            .all(Address::is_advisory)
+    })
 }
 
 /// True while a message is between two queues, or a change is not stored.
 fn is_moving(queues: &Queues) -> bool {
-    let is_leaving =
-        |queue: &Queue| !queue.leaving.is_empty() || queue.dead.window.iter().any(|it| it.is_leased);
+    let is_leaving = |queue: &Queue| {
+        !queue.leaving.is_empty() || queue.dead.window.iter().any(|it| it.is_leased)
+    };
     let is_shovelling = |phase: &Phase| match phase {
         Phase::Starting => true,
         Phase::Running(transfer) => !transfer.waiting.is_empty(),
@@ -157,11 +182,20 @@ fn is_moving(queues: &Queues) -> bool {
     queues.uncommitted_bytes() > 0
         || !queues.topics.appending.is_empty()
         || queues.queues.values().any(|queue| is_leaving(queue))
-        || queues.shovels.all.values().any(|shovel| is_shovelling(&shovel.phase))
+        || queues
+            .shovels
+            .all
+            .values()
+            .any(|shovel| is_shovelling(&shovel.phase))
 }
 
 fn describe<'a>(queues: &'a Queues, queue: &'a Queue, is_bound: bool) -> QueueProgress<'a> {
-    let consumers = || queue.consumers.iter().filter_map(|id| Some((*id, queues.consumers.get(id)?)));
+    let consumers = || {
+        queue
+            .consumers
+            .iter()
+            .filter_map(|id| Some((*id, queues.consumers.get(id)?)))
+    };
     let last_reader = queue.last_reader.as_deref();
     let mut progress = QueueProgress {
         id: queue.id.0,
@@ -172,7 +206,9 @@ fn describe<'a>(queues: &'a Queues, queue: &'a Queue, is_bound: bool) -> QueuePr
         is_for_replies: queue.role == Role::Reply,
         is_bound,
         expects_consumer: queue.expects_consumer,
-        consumers: consumers().map(|(id, consumer)| describe_consumer(queues, id, consumer)).collect(),
+        consumers: consumers()
+            .map(|(id, consumer)| describe_consumer(queues, id, consumer))
+            .collect(),
         last_reader: last_reader.map(|reader| LastReaderProgress {
             client: describe_client(&reader.client),
             at: reader.at.0,
@@ -181,7 +217,11 @@ fn describe<'a>(queues: &'a Queues, queue: &'a Queue, is_bound: bool) -> QueuePr
             is_polling: reader.is_polling,
             has_auto_acked: reader.has_auto_acked,
         }),
-        ready: if is_wanted(queues, queue) { queue.ready.len() } else { 0 },
+        ready: if is_wanted(queues, queue) {
+            queue.ready.len()
+        } else {
+            0
+        },
         unacked: queue.held.len(),
         topic_readers: queue.source.iter().map(|source| source.reader.0).collect(),
         published: queue.counters.published,
@@ -190,11 +230,21 @@ fn describe<'a>(queues: &'a Queues, queue: &'a Queue, is_bound: bool) -> QueuePr
 
     if progress.is_stream {
         // Only the sessions hold a stream's deliveries, also after their consumers have ended.
-        let held = queues.sessions.values().flat_map(|session| session.held.iter());
+        let held = queues
+            .sessions
+            .values()
+            .flat_map(|session| session.held.iter());
         progress.unacked = held.filter(|held| held.queue == queue.id).count();
-        progress.topic_readers.extend(queue.consumers.iter().map(|id| id.0));
-        for session in consumers().filter_map(|(_, consumer)| queues.sessions.get(&consumer.session)) {
-            progress.ready += session.link.as_ref().map_or(0, |link| link.records.len() as u64);
+        progress
+            .topic_readers
+            .extend(queue.consumers.iter().map(|id| id.0));
+        for session in
+            consumers().filter_map(|(_, consumer)| queues.sessions.get(&consumer.session))
+        {
+            progress.ready += session
+                .link
+                .as_ref()
+                .map_or(0, |link| link.records.len() as u64);
         }
     }
     progress
@@ -204,7 +254,8 @@ fn describe<'a>(queues: &'a Queues, queue: &'a Queue, is_bound: bool) -> QueuePr
 fn is_wanted(queues: &Queues, queue: &Queue) -> bool {
     let may_take = |Consumer { search, .. }: &Consumer| {
         queue.ready.by_level().any(|(level, entries)| {
-            search.first_again(level).is_some() || entries.iter_from(search.from(level)).next().is_some()
+            search.first_again(level).is_some()
+                || entries.iter_from(search.from(level)).next().is_some()
         })
     };
     queue.selection.subscribers == 0
@@ -214,7 +265,11 @@ fn is_wanted(queues: &Queues, queue: &Queue) -> bool {
             .any(|id| queue.is_active(*id) && queues.consumers.get(id).is_some_and(may_take))
 }
 
-fn describe_consumer<'a>(queues: &Queues, id: ConsumerId, consumer: &'a Consumer) -> ConsumerProgress<'a> {
+fn describe_consumer<'a>(
+    queues: &Queues,
+    id: ConsumerId,
+    consumer: &'a Consumer,
+) -> ConsumerProgress<'a> {
     let session = queues.sessions.get(&consumer.session);
     ConsumerProgress {
         client: describe_client(&consumer.client),
@@ -222,14 +277,17 @@ fn describe_consumer<'a>(queues: &Queues, id: ConsumerId, consumer: &'a Consumer
         is_starting: !consumer.is_started || queues.topics.open.contains_key(&id.0),
         has_got_messages: consumer.served_at > 0,
         has_auto_acked: consumer.has_auto_acked(),
-        has_acked_outside_transaction: session.is_some_and(|session| session.has_acked_outside_transaction),
+        has_acked_outside_transaction: session
+            .is_some_and(|session| session.has_acked_outside_transaction),
     }
 }
 
 fn describe_client(client: &Client) -> ClientProgress<'_> {
     let property = |key: &str| client.properties.get(key).and_then(Value::as_str);
     ClientProgress {
-        id: property("connection_name").or(property("container_id")).unwrap_or_default(),
+        id: property("connection_name")
+            .or(property("container_id"))
+            .unwrap_or_default(),
         address: &client.name,
         protocol: client.protocol.unwrap_or_default(),
         product: property("product").unwrap_or_default(),

@@ -18,8 +18,8 @@ use crate::store::Mark;
 use crate::vhost::{Route, Vhost, delay};
 use crate::warnings::Warnings;
 use crate::{
-    ConnectionId, DeathReason, DropReason, Error, ErrorKind, Event, Limits, Message, MessageId, Name, Queues,
-    SessionId, Value, amqp1, death,
+    ConnectionId, DeathReason, DropReason, Error, ErrorKind, Event, Limits, Message, MessageId,
+    Name, Queues, SessionId, Value, amqp1, death,
 };
 
 /// The most bytes of a body that the trace shows.
@@ -51,7 +51,11 @@ pub(super) struct Origin {
 impl Origin {
     /// A message of JMS, whose properties `CC` and `BCC` mean nothing.
     pub fn jms() -> Self {
-        Self { is_jms: true, has_one_key: true, ..Self::default() }
+        Self {
+            is_jms: true,
+            has_one_key: true,
+            ..Self::default()
+        }
     }
 }
 
@@ -93,27 +97,49 @@ impl Queues {
     ) -> Result<Option<Message>, Error> {
         let (state, vhost) = self.scope(session)?;
         self.check_message(session, state, vhost, &message)?;
-        if let Some(name) = state.reply_queue.as_ref().filter(|_| asks_for_reply(&message)) {
+        if let Some(name) = state
+            .reply_queue
+            .as_ref()
+            .filter(|_| asks_for_reply(&message))
+        {
             message.properties.reply_to = Some(Bytes::copy_from_slice(name.as_bytes()));
         }
         let route = vhost.route(&message.exchange, &message, false, self.trace.is_watched());
         // A reply counts as routed even if its requester has gone.
         let is_reply = || {
-            message.routing_key.strip_prefix(REPLY_TO.as_bytes()).is_some_and(|rest| rest.starts_with(b"."))
+            message
+                .routing_key
+                .strip_prefix(REPLY_TO.as_bytes())
+                .is_some_and(|rest| rest.starts_with(b"."))
         };
         let is_routed = !route.queues.is_empty() || message.exchange.is_empty() && is_reply();
         let vhost = state.client.vhost.clone();
         let has_died = self.limits.version.counts_published_deaths()
             && matches!(message.header("x-death"), Some(Value::Array(_)));
-        let origin = Origin { connection: Some(session.connection), has_died, ..Origin::default() };
+        let origin = Origin {
+            connection: Some(session.connection),
+            has_died,
+            ..Origin::default()
+        };
         if self.refuses_publish(session, &message.exchange, &route.queues) {
             let id = MessageId(self.next_id());
-            self.published(session, Placed { id, is_routed, accepted: false, mark: Mark::default() }, ticket);
+            self.published(
+                session,
+                Placed {
+                    id,
+                    is_routed,
+                    accepted: false,
+                    mark: Mark::default(),
+                },
+                ticket,
+            );
             return Ok(None);
         }
         let placed = self.place(&vhost, &message, route, origin);
-        if let Some(state) =
-            self.sessions.get_mut(&session).filter(|it| it.permitted.as_ref() != Some(&message.exchange))
+        if let Some(state) = self
+            .sessions
+            .get_mut(&session)
+            .filter(|it| it.permitted.as_ref() != Some(&message.exchange))
         {
             state.permitted = Some(message.exchange.clone());
         }
@@ -135,13 +161,18 @@ impl Queues {
     ) -> Result<bool, Error> {
         let (client, vhost) = self.caller(session)?;
         vhost.permit(&client, Access::Write, exchange_named(&client.vhost, ""))?;
-        let queue =
-            self.lookup(&client.vhost, queue).ok_or_else(|| not_found(queue_named(&client.vhost, queue)))?;
+        let queue = self
+            .lookup(&client.vhost, queue)
+            .ok_or_else(|| not_found(queue_named(&client.vhost, queue)))?;
         if queue.topic().is_none() && queue.refuses(message.body.len()) {
             return Ok(false);
         }
         let has_died = message.header("x-death").is_some();
-        let origin = Origin { connection: Some(session.connection), has_died, ..Origin::default() };
+        let origin = Origin {
+            connection: Some(session.connection),
+            has_died,
+            ..Origin::default()
+        };
         let route = Route::to(Some(queue.id));
         let placed = self.place(&client.vhost, &message, route, origin);
         self.published(session, placed, None);
@@ -173,30 +204,55 @@ impl Queues {
         let resource = exchange_named(&client.vhost, &message.exchange);
         // A shovel moves messages that the server has accepted, perhaps under the higher limit of another version.
         let is_shovel = ShovelId::of(id.connection).is_some();
-        check_body(message, if is_shovel { Limits::BODY_BYTES_MAX } else { self.limits.body_bytes })?;
+        check_body(
+            message,
+            if is_shovel {
+                Limits::BODY_BYTES_MAX
+            } else {
+                self.limits.body_bytes
+            },
+        )?;
         check_length("the routing key", &message.routing_key)?;
         if session.permitted.as_ref() != Some(&message.exchange) {
             vhost.permit(client, Access::Write, resource)?;
         }
-        if vhost.exchanges.get(&message.exchange).ok_or_else(|| not_found(resource))?.spec.internal {
-            return Err(ErrorKind::AccessRefused.because(format!("cannot publish to internal {resource}")));
+        if vhost
+            .exchanges
+            .get(&message.exchange)
+            .ok_or_else(|| not_found(resource))?
+            .spec
+            .internal
+        {
+            return Err(
+                ErrorKind::AccessRefused.because(format!("cannot publish to internal {resource}"))
+            );
         }
-        properties.expiration.as_deref().map(expiration).transpose()?;
+        properties
+            .expiration
+            .as_deref()
+            .map(expiration)
+            .transpose()?;
         if asks_for_reply(message) && session.reply_queue.is_none() {
             return refuse("fast reply consumer does not exist");
         }
         for name in ["CC", "BCC"] {
             // In AMQP 1.0 these are ordinary properties, which a shovel must pass on too.
-            if let Some(value) = message.header(name).filter(|value| !matches!(value, Value::Array(_)))
+            if let Some(value) = message
+                .header(name)
+                .filter(|value| !matches!(value, Value::Array(_)))
                 && !amqp1::has_sections(properties)
                 && !is_shovel
             {
                 let kind = value.type_name();
-                return refuse(format!("invalid message: {{unacceptable_type_in_header,\"{name}\",{kind}}}"));
+                return refuse(format!(
+                    "invalid message: {{unacceptable_type_in_header,\"{name}\",{kind}}}"
+                ));
             }
         }
-        if let Some(claimed) =
-            properties.user_id.as_ref().filter(|id| client.is_checked && **id != *client.user)
+        if let Some(claimed) = properties
+            .user_id
+            .as_ref()
+            .filter(|id| client.is_checked && **id != *client.user)
             && !self
                 .users
                 .get(&client.user)
@@ -219,9 +275,18 @@ impl Queues {
             session.written = session.written.max(placed.mark);
             session.unconfirmed += u64::from(ticket.is_some());
             let serial = session.serial;
-            let mark = if mutated(Mutation::ConfirmBeforeCommit) { Mark::default() } else { placed.mark };
-            let confirm =
-                ticket.map(|ticket| Confirm { session: id, serial, ticket, accepted: placed.accepted, mark });
+            let mark = if mutated(Mutation::ConfirmBeforeCommit) {
+                Mark::default()
+            } else {
+                placed.mark
+            };
+            let confirm = ticket.map(|ticket| Confirm {
+                session: id,
+                serial,
+                ticket,
+                accepted: placed.accepted,
+                mark,
+            });
             if let Some(appending) = self.topics.appending.get_mut(&placed.id) {
                 (appending.session, appending.confirm) = (Some(id), confirm);
                 session.appends.insert(placed.id.0);
@@ -234,7 +299,12 @@ impl Queues {
 
     pub(super) fn confirm(&mut self, confirm: Confirm) {
         let is_due = self.store.journal.is_committed(confirm.mark);
-        if is_due { &mut self.agenda.due_confirms } else { &mut self.agenda.confirms }.push_back(confirm);
+        if is_due {
+            &mut self.agenda.due_confirms
+        } else {
+            &mut self.agenda.confirms
+        }
+        .push_back(confirm);
     }
 
     /// Gives a message an id, and puts it into the queues of its route. Its entries are committed together.
@@ -250,16 +320,27 @@ impl Queues {
             self.remember(vhost, &route.histories, message, origin.has_one_key);
         }
         route.queues.retain(|queue| {
-            self.queues.get(queue).and_then(|queue| queue.selection.filter.as_ref()).is_none_or(|filter| {
-                let sender = origin.connection.and_then(|id| self.connections.get(&id));
-                filter.admits(message, sender.map(|connection| &connection.client.properties), &mut steps)
-            })
+            self.queues
+                .get(queue)
+                .and_then(|queue| queue.selection.filter.as_ref())
+                .is_none_or(|filter| {
+                    let sender = origin.connection.and_then(|id| self.connections.get(&id));
+                    filter.admits(
+                        message,
+                        sender.map(|connection| &connection.client.properties),
+                        &mut steps,
+                    )
+                })
         });
         self.jms.filter_steps += steps as u64;
         self.trace_route(vhost, id, message, &route, origin);
         let is_persistent = origin.is_record || message.properties.is_persistent();
         let (mut users, mut is_stored) = (0, false);
-        for queue in route.queues.iter().filter_map(|queue| self.queues.get(queue)) {
+        for queue in route
+            .queues
+            .iter()
+            .filter_map(|queue| self.queues.get(queue))
+        {
             let admission = admit(queue, message, origin);
             users += u32::from(matches!(admission, Admission::Enqueue | Admission::Bounce));
             is_stored |= admission == Admission::Enqueue && queue.stores(is_persistent);
@@ -269,25 +350,35 @@ impl Queues {
             self.store.add_message(id, message, users, is_stored);
         }
         self.record_route(vhost, id, message, &route, origin);
-        let ttl = message.properties.expiration.as_deref().and_then(|text| expiration(text).ok());
+        let ttl = message
+            .properties
+            .expiration
+            .as_deref()
+            .and_then(|text| expiration(text).ok());
         // It is by the sender's clock.
         let expiry = Some(fields::expiration(message))
             .filter(|ms| origin.is_jms && *ms > 0)
             .map(|ms| Instant(ms as u64) + self.ahead);
         let group = match origin.due {
-            Some(_) => fields::text(message, fields::JOB_ID).map_or(0, |job| fields::group_named(job)),
+            Some(_) => {
+                fields::text(message, fields::JOB_ID).map_or(0, |job| fields::group_named(job))
+            }
             None => fields::group(message),
         };
         let (is_routed, mut accepted, mut streams) = (!route.queues.is_empty(), true, Vec::new());
         for queue_id in route.queues {
-            let Some(queue) = self.queues.get_mut(&queue_id) else { continue };
-            let limit =
-                time_limit(queue, message, ttl).map_or(NEVER, |limit| self.skew.date(self.now) + limit);
+            let Some(queue) = self.queues.get_mut(&queue_id) else {
+                continue;
+            };
+            let limit = time_limit(queue, message, ttl)
+                .map_or(NEVER, |limit| self.skew.date(self.now) + limit);
             let entry = Entry {
                 message: id,
-                deadline: origin
-                    .due
-                    .unwrap_or(expiry.filter(|_| !queue.is_delay()).map_or(limit, |at| at.min(limit))),
+                deadline: origin.due.unwrap_or(
+                    expiry
+                        .filter(|_| !queue.is_delay())
+                        .map_or(limit, |at| at.min(limit)),
+                ),
                 group,
                 is_jms: origin.is_jms,
                 body_bytes: message.body.len() as u32,
@@ -302,7 +393,9 @@ impl Queues {
             match admit(queue, message, origin) {
                 Admission::Enqueue => {
                     warn_of_uncounted_bytes(queue, message, &mut self.warnings);
-                    self.store.amendments.add_failures(queue_id, id, origin.failures);
+                    self.store
+                        .amendments
+                        .add_failures(queue_id, id, origin.failures);
                     self.enqueue(queue_id, entry);
                 }
                 Admission::Append => {
@@ -311,8 +404,13 @@ impl Queues {
                 }
                 Admission::Bounce => {
                     accepted = false;
-                    let entry = Entry { is_stored: false, ..entry };
-                    queue.leaving.push_back(Leaving::new(entry, Some(DeathReason::Maxlen)));
+                    let entry = Entry {
+                        is_stored: false,
+                        ..entry
+                    };
+                    queue
+                        .leaving
+                        .push_back(Leaving::new(entry, Some(DeathReason::Maxlen)));
                     self.agenda.touch(queue);
                 }
                 Admission::Drop(reason) => {
@@ -327,12 +425,18 @@ impl Queues {
             id,
             is_routed,
             accepted,
-            mark: if is_stored { self.store.journal.mark() } else { Mark::default() },
+            mark: if is_stored {
+                self.store.journal.mark()
+            } else {
+                Mark::default()
+            },
         }
     }
 
     fn enqueue(&mut self, id: QueueId, entry: Entry) {
-        let Some(queue) = self.queues.get_mut(&id) else { return };
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
         self.store.write_entry(id, &entry);
         queue.counters.published += 1;
         queue.add(entry);
@@ -343,12 +447,22 @@ impl Queues {
         }
     }
 
-    fn trace_route(&mut self, vhost: &Name, id: MessageId, message: &Message, route: &Route, origin: Origin) {
+    fn trace_route(
+        &mut self,
+        vhost: &Name,
+        id: MessageId,
+        message: &Message,
+        route: &Route,
+        origin: Origin,
+    ) {
         if !self.trace.is_on {
             return;
         }
-        let queues =
-            route.queues.iter().filter_map(|queue| self.queues.get(queue)).filter(|queue| !queue.is_delay());
+        let queues = route
+            .queues
+            .iter()
+            .filter_map(|queue| self.queues.get(queue))
+            .filter(|queue| !queue.is_delay());
         self.trace.events.push_back(Event::Routed {
             vhost: vhost.clone(),
             message: id,
@@ -365,7 +479,9 @@ impl Queues {
 pub(super) fn check_body(message: &Message, most: usize) -> Result<(), Error> {
     match message.body.len() {
         size if size <= most => Ok(()),
-        size => refuse(format!("message size {size} is larger than configured max size {most}")),
+        size => refuse(format!(
+            "message size {size} is larger than configured max size {most}"
+        )),
     }
 }
 
@@ -389,7 +505,9 @@ fn admit(queue: &Queue, message: &Message, origin: Origin) -> Admission {
 
 /// Warns if RabbitMQ would find the queue full, were all its messages like this one.
 fn warn_of_uncounted_bytes(queue: &Queue, message: &Message, warnings: &mut Warnings) {
-    let Some(most) = queue.settings.max_bytes else { return };
+    let Some(most) = queue.settings.max_bytes else {
+        return;
+    };
     let (count, bytes) = queue.length();
     let counted = bytes + message.body.len() as u64;
     if counted <= most && counted + (count + 1) * amqp1::bytes_outside_body(message) as u64 > most {
@@ -398,22 +516,36 @@ fn warn_of_uncounted_bytes(queue: &Queue, message: &Message, warnings: &mut Warn
             "the max-length-bytes of {resource} counts only bodies. RabbitMQ also counts the properties of AMQP 1.0 messages, \
              so its queue would be full sooner."
         );
-        warnings.add("queues with uncounted properties", resource.to_string(), text);
+        warnings.add(
+            "queues with uncounted properties",
+            resource.to_string(),
+            text,
+        );
     }
 }
 
 /// How long a message with this time to live may stay in this queue.
 fn time_limit(queue: &Queue, message: &Message, ttl: Option<Duration>) -> Option<Duration> {
-    if queue.is_delay() { delay(message) } else { ttl.into_iter().chain(queue.settings.message_ttl).min() }
+    if queue.is_delay() {
+        delay(message)
+    } else {
+        ttl.into_iter().chain(queue.settings.message_ttl).min()
+    }
 }
 
 fn asks_for_reply(message: &Message) -> bool {
-    message.properties.reply_to.as_ref().is_some_and(|name| name == REPLY_TO)
+    message
+        .properties
+        .reply_to
+        .as_ref()
+        .is_some_and(|name| name == REPLY_TO)
 }
 
 /// The first bytes of a body as text, without a character that the cut would break.
 fn beginning(body: &[u8]) -> String {
     let is_inside = |at: usize| body.get(at).is_some_and(|byte| byte & 0xc0 == 0x80);
-    let end = (TRACED_BYTES - 3..=TRACED_BYTES).rfind(|at| !is_inside(*at)).unwrap_or(TRACED_BYTES);
+    let end = (TRACED_BYTES - 3..=TRACED_BYTES)
+        .rfind(|at| !is_inside(*at))
+        .unwrap_or(TRACED_BYTES);
     String::from_utf8_lossy(&body[..end.min(body.len())]).into()
 }

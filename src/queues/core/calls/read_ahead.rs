@@ -31,17 +31,32 @@ impl Queues {
             return;
         }
 
-        let mut room = self.store.cache_bytes_max().saturating_mul(LEASED_CACHES).min(LEASED_BYTES_MAX);
+        let mut room = self
+            .store
+            .cache_bytes_max()
+            .saturating_mul(LEASED_CACHES)
+            .min(LEASED_BYTES_MAX);
         let mut due = BTreeSet::new();
         for queue in self.queues.values() {
             if let Role::Delay(delayed) = &queue.role {
-                due.extend(delayed.iter().take_while(|(at, _)| *at <= last).take(room / OVERHEAD_BYTES + 1));
+                due.extend(
+                    delayed
+                        .iter()
+                        .take_while(|(at, _)| *at <= last)
+                        .take(room / OVERHEAD_BYTES + 1),
+                );
             }
         }
 
-        let mut new = ReadAhead { leased: BTreeSet::new(), until: last };
+        let mut new = ReadAhead {
+            leased: BTreeSet::new(),
+            until: last,
+        };
         for (at, message) in due {
-            let bytes = self.store.place_of(message).map_or(0, |(_, bytes)| bytes as usize);
+            let bytes = self
+                .store
+                .place_of(message)
+                .map_or(0, |(_, bytes)| bytes as usize);
             let Some(left) = room.checked_sub(bytes + OVERHEAD_BYTES) else {
                 new.until = at;
                 break;
@@ -51,7 +66,9 @@ impl Queues {
         }
 
         // Ids rise with the offsets, so one pass through the journal finds them all.
-        new.leased.iter().for_each(|message| self.store.lease(*message));
+        new.leased
+            .iter()
+            .for_each(|message| self.store.lease(*message));
         self.end_read_ahead();
         self.read_ahead = new;
     }

@@ -49,18 +49,28 @@ impl Queues {
 
     /// Makes a queue for the messages of each queue that has no definition.
     pub(super) fn repair_queues(&mut self) -> Result<(), Error> {
-        let vhost: Name = if self.vhosts.keys().all(|name| &**name == "/") { "/" } else { RECOVERED }.into();
+        let vhost: Name = if self.vhosts.keys().all(|name| &**name == "/") {
+            "/"
+        } else {
+            RECOVERED
+        }
+        .into();
         for (id, first) in self.store.loaded_queues(&self.loading) {
             if self.queues.contains_key(&id) {
                 continue;
             }
             self.repair_vhost(&vhost)?;
-            let name = self.addressee(first).filter(|name| self.lookup(&vhost, name).is_none());
+            let name = self
+                .addressee(first)
+                .filter(|name| self.lookup(&vhost, name).is_none());
             let name = name.unwrap_or_else(|| format!("{RECOVERED}-{}", id.0).into());
             self.repairs.push(format!(
                 "the messages of a lost queue are in queue '{name}' of vhost '{vhost}', which has no arguments"
             ));
-            let spec = QueueSpec { durable: true, ..QueueSpec::default() };
+            let spec = QueueSpec {
+                durable: true,
+                ..QueueSpec::default()
+            };
             self.store.preserve(&mut self.loading, id);
             self.insert_queue(Queue::new(
                 self.now,
@@ -78,8 +88,10 @@ impl Queues {
 
     /// The queue to which a message was sent, if it is in memory and came through the default exchange.
     fn addressee(&self, id: MessageId) -> Option<Name> {
-        let message =
-            self.store.message(id).filter(|it| it.exchange.is_empty() && !it.routing_key.is_empty())?;
+        let message = self
+            .store
+            .message(id)
+            .filter(|it| it.exchange.is_empty() && !it.routing_key.is_empty())?;
         str::from_utf8(&message.routing_key).ok().map(Name::from)
     }
 }

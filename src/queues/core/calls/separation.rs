@@ -17,9 +17,18 @@ pub trait Separation {
 
 impl Separation for Queues {
     fn separate_from_kafka(&mut self) {
-        let owned =
-            self.queues.values().filter(|it| matches!(it.role, Role::Stream { owns_topic: true, .. }));
-        let kept = owned.filter_map(|it| it.topic()).filter(|topic| is_plain_topic(topic));
+        let owned = self.queues.values().filter(|it| {
+            matches!(
+                it.role,
+                Role::Stream {
+                    owns_topic: true,
+                    ..
+                }
+            )
+        });
+        let kept = owned
+            .filter_map(|it| it.topic())
+            .filter(|topic| is_plain_topic(topic));
         self.topics.kept = Some(kept.cloned().collect());
     }
 
@@ -37,11 +46,20 @@ impl Queues {
     pub(super) fn refuse_separate(&mut self, request: &TopicRequest) -> bool {
         let (TopicRequest::Create { id, topic, .. }
         | TopicRequest::Append { id, topic, .. }
-        | TopicRequest::Open { reader: ReaderId(id), topic, .. }) = request
+        | TopicRequest::Open {
+            reader: ReaderId(id),
+            topic,
+            ..
+        }) = request
         else {
             return false;
         };
-        if self.topics.kept.as_ref().is_none_or(|kept| !is_plain_topic(topic) || kept.contains(topic)) {
+        if self
+            .topics
+            .kept
+            .as_ref()
+            .is_none_or(|kept| !is_plain_topic(topic) || kept.contains(topic))
+        {
             return false;
         }
         self.warn(

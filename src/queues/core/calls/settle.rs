@@ -33,13 +33,18 @@ impl Queues {
     ) {
         let before = self.store.journal.mark();
         let was_full = self.sessions.get_mut(&session).is_some_and(|session| {
-            session.meter.counts[Stat::Acked] +=
-                if outcome == Outcome::Ack { deliveries.len() as u64 } else { 0 };
+            session.meter.counts[Stat::Acked] += if outcome == Outcome::Ack {
+                deliveries.len() as u64
+            } else {
+                0
+            };
             session.is_full()
         });
 
         for delivery in deliveries {
-            let Some(held) = self.take_delivery(session, *delivery) else { continue };
+            let Some(held) = self.take_delivery(session, *delivery) else {
+                continue;
+            };
             self.record_settlement(session, &held, outcome);
             match outcome {
                 Outcome::Ack => self.acknowledge(&held),
@@ -60,7 +65,11 @@ impl Queues {
     }
 
     /// Ends a session's hold on a delivery, which gives its consumer room. The entry is still among its queue's held ones.
-    pub(super) fn take_delivery(&mut self, session: SessionId, delivery: DeliveryId) -> Option<Held> {
+    pub(super) fn take_delivery(
+        &mut self,
+        session: SessionId,
+        delivery: DeliveryId,
+    ) -> Option<Held> {
         let session = self.sessions.get_mut(&session)?;
         let held = session.held.remove(delivery.0)?;
         let was_full = session.is_full();
@@ -85,12 +94,18 @@ impl Queues {
     }
 
     pub(super) fn acknowledge(&mut self, held: &Held) {
-        let Some(queue) = self.queues.get_mut(&held.queue) else { return };
+        let Some(queue) = self.queues.get_mut(&held.queue) else {
+            return;
+        };
         queue.counters.acked += u64::from(held.needs_ack);
         self.counters.acked += u64::from(held.needs_ack);
         let entry = queue.take_held(held.message);
         if entry.is_some() || queue.topic().is_some() {
-            self.trace.emit(queue, |vhost, queue| Event::Acked { vhost, queue, message: held.message });
+            self.trace.emit(queue, |vhost, queue| Event::Acked {
+                vhost,
+                queue,
+                message: held.message,
+            });
         }
         if let Some(entry) = entry.filter(|_| !mutated(Mutation::AckNotStored)) {
             self.store.remove_acked(held.queue, &entry);
@@ -100,7 +115,10 @@ impl Queues {
     /// Requeues at a client's wish. As in RabbitMQ, a quorum queue without a delivery limit puts the entry at the back, because it
     /// could block the others for ever. Subscribers of JMS search by id, so with them it keeps its position.
     fn give_back(&mut self, held: &Held) {
-        let queue = self.queues.get(&held.queue).filter(|queue| queue.selection.subscribers == 0);
+        let queue = self
+            .queues
+            .get(&held.queue)
+            .filter(|queue| queue.selection.subscribers == 0);
         let moved = queue.and_then(|queue| {
             let entry = queue.held.get(held.message.0)?;
             let is_unlimited = queue.is_quorum() && queue.delivery_limit(&entry).is_none();
@@ -109,14 +127,20 @@ impl Queues {
         self.requeue(held.queue, held.message, true);
         if let Some(entry) = moved {
             let newest = MessageId(self.next_id());
-            self.queues.entry(held.queue).and_modify(|queue| queue.ready.move_to_back(&entry, newest));
+            self.queues
+                .entry(held.queue)
+                .and_modify(|queue| queue.ready.move_to_back(&entry, newest));
         }
     }
 
     /// Makes a held entry ready again. One that has not left the server does not count towards the delivery limit.
     pub(super) fn requeue(&mut self, id: QueueId, message: MessageId, was_sent: bool) {
-        let Some(queue) = self.queues.get_mut(&id) else { return };
-        let Some(mut entry) = queue.take_held(message) else { return };
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
+        let Some(mut entry) = queue.take_held(message) else {
+            return;
+        };
         let limit = queue.delivery_limit(&entry);
         entry.is_redelivered = true;
         entry.returns = entry.returns.saturating_add(was_sent.into());
@@ -131,15 +155,23 @@ impl Queues {
 
     /// Puts an entry that was held back at its position.
     pub(super) fn make_ready(&mut self, id: QueueId, entry: Entry, was_sent: bool) {
-        let Some(queue) = self.queues.get_mut(&id) else { return };
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
         if queue.removed_while_held.remove(&entry.message) {
             return self.remove_settled_elsewhere(id, &entry);
         }
         if was_sent {
             self.trace.requeued(queue, entry.message);
         }
-        for consumer in queue.consumers.iter().take_while(|_| queue.selection.subscribers > 0) {
-            self.consumers.entry(*consumer).and_modify(|consumer| consumer.search.returned(&entry));
+        for consumer in queue
+            .consumers
+            .iter()
+            .take_while(|_| queue.selection.subscribers > 0)
+        {
+            self.consumers
+                .entry(*consumer)
+                .and_modify(|consumer| consumer.search.returned(&entry));
         }
         queue.add(entry);
         self.agenda.touch(queue);

@@ -26,24 +26,33 @@ impl Queues {
     /// Takes an output of one of a shovel's connections.
     pub(super) fn shovel_output(&mut self, id: ShovelId, output: Output) {
         let now = self.now;
-        let Some(transfer) = self.shovels.transfer(id) else { return };
+        let Some(transfer) = self.shovels.transfer(id) else {
+            return;
+        };
         match output {
             Output::Delivery(_, delivery) => {
                 transfer.wait(delivery.id.map_or(0, |id| id.0), delivery);
                 self.shovels.activate(id);
                 self.throttle_shovel(id);
             }
-            Output::Confirm { ticket, accepted, .. } => match transfer.unconfirmed.remove(&ticket) {
+            Output::Confirm {
+                ticket, accepted, ..
+            } => match transfer.unconfirmed.remove(&ticket) {
                 Some(_) if accepted => self.acknowledge_shovelled(id, ticket),
                 // It is kept, since a requeue would spin and count towards a delivery limit.
                 Some(delivery) => {
                     transfer.wait(ticket, delivery);
-                    transfer.hold = Some(Hold { until: now + RETRY, full: None });
+                    transfer.hold = Some(Hold {
+                        until: now + RETRY,
+                        full: None,
+                    });
                     self.shovels.activate(id);
                 }
                 None => {}
             },
-            Output::Cancelled(..) => self.terminate_shovel(id, "its source queue was deleted".into()),
+            Output::Cancelled(..) => {
+                self.terminate_shovel(id, "its source queue was deleted".into())
+            }
             Output::Failed(_, Error { text: reason, .. }) | Output::Evicted { reason, .. } => {
                 self.terminate_shovel(id, reason);
             }
@@ -53,10 +62,15 @@ impl Queues {
 
     /// Settles a message that a shovel had published when it stopped.
     pub(super) fn confirm_stopped_shovel(&mut self, ticket: u64, accepted: bool) {
-        let Some(held) = self.shovels.unconfirmed.remove(&ticket) else { return };
+        let Some(held) = self.shovels.unconfirmed.remove(&ticket) else {
+            return;
+        };
         if accepted {
             if let Some(queue) = self.queues.get(&held.queue) {
-                let step = StepKind::Acked { client: None, is_kept: queue.topic().is_some() };
+                let step = StepKind::Acked {
+                    client: None,
+                    is_kept: queue.topic().is_some(),
+                };
                 self.trace.record(queue, held.message, step);
             }
             self.acknowledge(&held);
@@ -69,12 +83,20 @@ impl Queues {
     pub(super) fn run_shovels(&mut self) -> bool {
         let before = self.shovels.work;
         for _ in 0..self.shovels.active.len() {
-            let Some(id) = self.shovels.active.pop_front_if(|_| self.shovels.work < WORK_MAX) else { break };
+            let Some(id) = self
+                .shovels
+                .active
+                .pop_front_if(|_| self.shovels.work < WORK_MAX)
+            else {
+                break;
+            };
             if let Err(error) = self.run_shovel(id) {
                 self.shovels.work += 1;
                 self.terminate_shovel(id, error.text);
             }
-            let Some(shovel) = self.shovels.all.get_mut(&id) else { continue };
+            let Some(shovel) = self.shovels.all.get_mut(&id) else {
+                continue;
+            };
             shovel.is_active =
                 !matches!(&shovel.phase, Phase::Running(transfer) if transfer.waiting.is_empty());
             self.shovels.active.extend(shovel.is_active.then_some(id));
@@ -84,7 +106,12 @@ impl Queues {
 
     /// When a shovel is due next.
     pub(super) fn shovel_deadline(&self) -> Option<Instant> {
-        let due = self.shovels.active.iter().filter_map(|id| self.due_at(self.shovels.all.get(id)?)).min()?;
+        let due = self
+            .shovels
+            .active
+            .iter()
+            .filter_map(|id| self.due_at(self.shovels.all.get(id)?))
+            .min()?;
         Some(due.max(self.now + Duration::from_millis((self.shovels.work >= WORK_MAX).into())))
     }
 
@@ -100,12 +127,16 @@ impl Queues {
             Phase::Starting => Some(self.now),
             Phase::Terminated(_) => Some(shovel.since + shovel.spec.reconnect_delay?),
             Phase::Running(transfer) => {
-                let unwritten = self.store.journal.uncommitted_bytes() + self.topics.appending_bytes;
-                transfer
-                    .next()
-                    .filter(|_| unwritten <= UNWRITTEN_BYTES_MAX && !self.are_publishers_blocked())?;
-                let is_full =
-                    |(queue, bytes)| self.queues.get(&queue).is_some_and(|queue| queue.refuses(bytes));
+                let unwritten =
+                    self.store.journal.uncommitted_bytes() + self.topics.appending_bytes;
+                transfer.next().filter(|_| {
+                    unwritten <= UNWRITTEN_BYTES_MAX && !self.are_publishers_blocked()
+                })?;
+                let is_full = |(queue, bytes)| {
+                    self.queues
+                        .get(&queue)
+                        .is_some_and(|queue| queue.refuses(bytes))
+                };
                 Some(
                     transfer
                         .hold
@@ -126,17 +157,30 @@ impl Queues {
                 self.shovels.work += TURN;
                 return self.start_shovel(id);
             };
-            let Some(delivery) = transfer.next() else { break };
+            let Some(delivery) = transfer.next() else {
+                break;
+            };
             let spec = &shovel.spec;
             // The default exchange would drop the message.
-            if let Some(name) =
-                spec.queue.as_ref().filter(|name| self.lookup(&spec.to.uri().vhost, name).is_none())
+            if let Some(name) = spec
+                .queue
+                .as_ref()
+                .filter(|name| self.lookup(&spec.to.uri().vhost, name).is_none())
             {
                 return Err(not_found(queue_named(&spec.to.uri().vhost, name)));
             }
-            let cluster = spec.adds_forward_headers.then(|| self.parameter("", "", "cluster_name")).flatten();
-            let cluster = cluster.and_then(Value::as_str).map_or(CLUSTER_NAME, |json| json.trim_matches('"'));
-            self.forward(id, shovel.outgoing(delivery, self.skew.date(self.now), cluster), spec.ack_mode)?;
+            let cluster = spec
+                .adds_forward_headers
+                .then(|| self.parameter("", "", "cluster_name"))
+                .flatten();
+            let cluster = cluster
+                .and_then(Value::as_str)
+                .map_or(CLUSTER_NAME, |json| json.trim_matches('"'));
+            self.forward(
+                id,
+                shovel.outgoing(delivery, self.skew.date(self.now), cluster),
+                spec.ack_mode,
+            )?;
         }
         self.throttle_shovel(id);
         Ok(())
@@ -146,20 +190,35 @@ impl Queues {
     /// would leave copies in the others.
     fn forward(&mut self, id: ShovelId, message: Message, mode: AckMode) -> Result<(), Error> {
         let ([_, session], bytes) = (id.sessions(), message.body.len());
-        let route = self.scope(session)?.1.route(&message.exchange, &message, false, false).queues;
+        let route = self
+            .scope(session)?
+            .1
+            .route(&message.exchange, &message, false, false)
+            .queues;
         self.shovels.work += route.len().max(1) + bytes / ROUTED_ON_BYTES;
         let full = route.into_iter().find(|queue| {
             mode == AckMode::OnConfirm
-                && self.queues.get(queue).is_some_and(|queue| queue.topic().is_none() && queue.refuses(bytes))
+                && self
+                    .queues
+                    .get(queue)
+                    .is_some_and(|queue| queue.topic().is_none() && queue.refuses(bytes))
         });
-        let Some(transfer) = self.shovels.transfer(id) else { return Ok(()) };
-        transfer.hold = full.map(|queue| Hold { until: self.now + RETRY, full: Some((queue, bytes)) });
-        let Some((ticket, delivery)) = full.is_none().then(|| transfer.take_next()).flatten() else {
+        let Some(transfer) = self.shovels.transfer(id) else {
             return Ok(());
         };
-        if let Some(unrouted) =
-            self.publish(session, message, (mode == AckMode::OnConfirm).then_some(ticket))?
-        {
+        transfer.hold = full.map(|queue| Hold {
+            until: self.now + RETRY,
+            full: Some((queue, bytes)),
+        });
+        let Some((ticket, delivery)) = full.is_none().then(|| transfer.take_next()).flatten()
+        else {
+            return Ok(());
+        };
+        if let Some(unrouted) = self.publish(
+            session,
+            message,
+            (mode == AckMode::OnConfirm).then_some(ticket),
+        )? {
             self.warn_unrouted(id, &unrouted);
         }
         if mode == AckMode::OnPublish {
@@ -172,27 +231,41 @@ impl Queues {
     }
 
     fn warn_unrouted(&mut self, id: ShovelId, message: &Message) {
-        let Some(Shovel { vhost, name, spec, .. }) = self.shovels.all.get(&id) else { return };
+        let Some(Shovel {
+            vhost, name, spec, ..
+        }) = self.shovels.all.get(&id)
+        else {
+            return;
+        };
         let exchange = exchange_named(&spec.to.uri().vhost, &message.exchange);
         let key = String::from_utf8_lossy(&message.routing_key);
         let text = format_args!(
             "shovel '{name}' in vhost '{vhost}' drops messages, because {exchange} has no route for the key '{key}'."
         );
-        self.warnings.add("shovels without a route", id.0.to_string(), text);
+        self.warnings
+            .add("shovels without a route", id.0.to_string(), text);
     }
 
     fn acknowledge_shovelled(&mut self, id: ShovelId, ticket: u64) {
         self.settle(id.sessions()[0], &[DeliveryId(ticket)], Outcome::Ack);
-        let Some(transfer) = self.shovels.transfer(id) else { return };
+        let Some(transfer) = self.shovels.transfer(id) else {
+            return;
+        };
         transfer.forwarded += 1;
-        transfer.remaining = transfer.remaining.map(|remaining| remaining.saturating_sub(1));
+        transfer.remaining = transfer
+            .remaining
+            .map(|remaining| remaining.saturating_sub(1));
         if transfer.remaining == Some(0) {
             self.finish_shovel(id);
         }
     }
 
     pub(super) fn throttle_shovel(&mut self, id: ShovelId) {
-        if let Some(has_room) = self.shovels.transfer(id).map(|it| it.waiting_bytes < WAITING_BYTES_MAX) {
+        if let Some(has_room) = self
+            .shovels
+            .transfer(id)
+            .map(|it| it.waiting_bytes < WAITING_BYTES_MAX)
+        {
             self.set_writable(id.sessions()[0].connection, has_room);
         }
     }

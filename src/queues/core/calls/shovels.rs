@@ -8,8 +8,8 @@ use bytes::Bytes;
 use crate::parameter::{ParameterKey, SHOVEL};
 use crate::shovel::{DeleteAfter, End, Phase, Shovel, ShovelId, ShovelSpec, Source, Transfer};
 use crate::{
-    Binding, Client, ConsumerSpec, Declared, Destination, Error, ErrorKind, Name, QueueSpec, Queues,
-    SessionId, ShovelView, Table, Value,
+    Binding, Client, ConsumerSpec, Declared, Destination, Error, ErrorKind, Name, QueueSpec,
+    Queues, SessionId, ShovelView, Table, Value,
 };
 
 /// What RabbitMQ shows as the protocol of a shovel's connection.
@@ -19,27 +19,35 @@ impl Queues {
     /// The shovels of a virtual host, oldest first.
     pub fn shovels<'a>(&'a self, vhost: &str) -> impl Iterator<Item = ShovelView<'a>> + use<'a> {
         let vhost = Name::from(vhost);
-        self.shovels.all.values().filter(move |shovel| shovel.vhost == vhost).map(|shovel| {
-            let (state, reason, transfer) = match &shovel.phase {
-                Phase::Starting => ("starting", None, None),
-                Phase::Running(transfer) => ("running", None, Some(transfer)),
-                Phase::Terminated(reason) => ("terminated", Some(&**reason), None),
-            };
-            let (spec, mut endpoints) = (&shovel.spec, shovel.spec.endpoints());
-            endpoints.extend([("src_protocol", spec.from.protocol), ("dest_protocol", spec.to.protocol)]);
-            ShovelView {
-                name: &shovel.name,
-                state,
-                reason,
-                is_blocked: transfer.is_some_and(|it| it.hold.is_some() || self.are_publishers_blocked()),
-                since: shovel.skew.date(shovel.since),
-                forwarded: transfer.map_or(0, |it| it.forwarded),
-                pending: transfer.map_or(0, |it| it.waiting.len() as u64),
-                remaining: transfer.and_then(|it| it.remaining),
-                remaining_unacked: transfer.and_then(Transfer::unpublished),
-                endpoints,
-            }
-        })
+        self.shovels
+            .all
+            .values()
+            .filter(move |shovel| shovel.vhost == vhost)
+            .map(|shovel| {
+                let (state, reason, transfer) = match &shovel.phase {
+                    Phase::Starting => ("starting", None, None),
+                    Phase::Running(transfer) => ("running", None, Some(transfer)),
+                    Phase::Terminated(reason) => ("terminated", Some(&**reason), None),
+                };
+                let (spec, mut endpoints) = (&shovel.spec, shovel.spec.endpoints());
+                endpoints.extend([
+                    ("src_protocol", spec.from.protocol),
+                    ("dest_protocol", spec.to.protocol),
+                ]);
+                ShovelView {
+                    name: &shovel.name,
+                    state,
+                    reason,
+                    is_blocked: transfer
+                        .is_some_and(|it| it.hold.is_some() || self.are_publishers_blocked()),
+                    since: shovel.skew.date(shovel.since),
+                    forwarded: transfer.map_or(0, |it| it.forwarded),
+                    pending: transfer.map_or(0, |it| it.waiting.len() as u64),
+                    remaining: transfer.and_then(|it| it.remaining),
+                    remaining_unacked: transfer.and_then(Transfer::unpublished),
+                    endpoints,
+                }
+            })
     }
 
     /// Stops a shovel, and has it start again at once.
@@ -56,7 +64,10 @@ impl Queues {
     pub fn shovel_queues(&self) -> impl Iterator<Item = (&Name, &Name)> {
         self.shovels.all.values().filter_map(|shovel| {
             let key = [shovel.vhost.clone(), SHOVEL.into(), shovel.name.clone()];
-            Some((&shovel.spec.from.uri().vhost, self.parameters.get(&key)?.queue.as_ref()?))
+            Some((
+                &shovel.spec.from.uri().vhost,
+                self.parameters.get(&key)?.queue.as_ref()?,
+            ))
         })
     }
 
@@ -102,8 +113,13 @@ impl Queues {
         self.stop_shovel(id, Phase::Starting);
         let spec = self.shovels.all.remove(&id)?.spec;
         self.shovels.active.retain(|other| *other != id);
-        let (vhost, queue) = (&spec.from.uri().vhost, self.parameters.get(key)?.queue.clone()?);
-        if successor.is_some_and(|next| next.source == spec.source && next.from.uri().vhost == *vhost) {
+        let (vhost, queue) = (
+            &spec.from.uri().vhost,
+            self.parameters.get(key)?.queue.clone()?,
+        );
+        if successor
+            .is_some_and(|next| next.source == spec.source && next.from.uri().vhost == *vhost)
+        {
             return Some(queue);
         }
         self.remove_queue(self.lookup(vhost, &queue)?.id, None);
@@ -113,7 +129,9 @@ impl Queues {
 
     /// Ends a shovel after a failure.
     pub(super) fn terminate_shovel(&mut self, id: ShovelId, reason: String) {
-        let Some(Shovel { vhost, name, .. }) = self.shovels.all.get(&id) else { return };
+        let Some(Shovel { vhost, name, .. }) = self.shovels.all.get(&id) else {
+            return;
+        };
         let text = format!("shovel '{name}' in vhost '{vhost}' has stopped: {reason}");
         self.warn("stopped shovels", &text, &text);
         self.stop_shovel(id, Phase::Terminated(reason));
@@ -121,27 +139,43 @@ impl Queues {
 
     /// Deletes a shovel that has moved all that `src-delete-after` asks for.
     pub(super) fn finish_shovel(&mut self, id: ShovelId) {
-        if let Some((vhost, name)) = self.shovels.all.get(&id).map(|it| (it.vhost.clone(), it.name.clone())) {
+        if let Some((vhost, name)) = self
+            .shovels
+            .all
+            .get(&id)
+            .map(|it| (it.vhost.clone(), it.name.clone()))
+        {
             let _ = self.delete_parameter(&vhost, SHOVEL, &name);
         }
     }
 
     pub(super) fn start_shovel(&mut self, id: ShovelId) -> Result<(), Error> {
-        let Some(shovel) = self.shovels.all.get(&id) else { return Ok(()) };
-        let (spec, key) = (shovel.spec.clone(), [shovel.vhost.clone(), SHOVEL.into(), shovel.name.clone()]);
+        let Some(shovel) = self.shovels.all.get(&id) else {
+            return Ok(());
+        };
+        let (spec, key) = (
+            shovel.spec.clone(),
+            [shovel.vhost.clone(), SHOVEL.into(), shovel.name.clone()],
+        );
         let [from, to] = id.sessions();
         self.connect_end(from, &key, &spec.from)?;
         self.connect_end(to, &key, &spec.to)?;
         // The source comes first, so that an exchange's messages are kept while the destination is missing.
         let source = match &spec.source {
             Source::Queue(name) => self.ensure_end(from, &key, &spec.from, name)?,
-            Source::Exchange { name, key: binding_key } => self.bind_source(from, &key, name, binding_key)?,
+            Source::Exchange {
+                name,
+                key: binding_key,
+            } => self.bind_source(from, &key, name, binding_key)?,
         };
         if let Some(queue) = self.lookup(&spec.from.uri().vhost, &source.name) {
             self.permit_author(
                 &key,
                 &spec.from,
-                queue.topic().or(queue.settings.source_topic.as_ref()).map(|it| &**it),
+                queue
+                    .topic()
+                    .or(queue.settings.source_topic.as_ref())
+                    .map(|it| &**it),
             )?;
         }
         if let Some(name) = &spec.queue {
@@ -164,7 +198,10 @@ impl Queues {
         };
         let consumer = self.consume(from, &source.name, consumer)?;
         if let Some(shovel) = self.shovels.all.get_mut(&id) {
-            shovel.phase = Phase::Running(Transfer { remaining, ..Transfer::default() });
+            shovel.phase = Phase::Running(Transfer {
+                remaining,
+                ..Transfer::default()
+            });
             (shovel.since, shovel.skew) = (self.now, self.skew);
         }
         self.start(consumer);
@@ -172,11 +209,17 @@ impl Queues {
     }
 
     fn find_shovel(&self, vhost: &str, name: &str) -> Option<ShovelId> {
-        self.shovels.all.iter().find(|(_, it)| *it.vhost == *vhost && *it.name == *name).map(|(id, _)| *id)
+        self.shovels
+            .all
+            .iter()
+            .find(|(_, it)| *it.vhost == *vhost && *it.name == *name)
+            .map(|(id, _)| *id)
     }
 
     fn stop_shovel(&mut self, id: ShovelId, next: Phase) {
-        let Some(shovel) = self.shovels.all.get_mut(&id) else { return };
+        let Some(shovel) = self.shovels.all.get_mut(&id) else {
+            return;
+        };
         (shovel.since, shovel.skew) = (self.now, self.skew);
         let phase = std::mem::replace(&mut shovel.phase, next);
         let is_published =
@@ -184,7 +227,11 @@ impl Queues {
         self.shovels.activate(id);
         let [from, to] = id.sessions();
         // These returns don't count towards a delivery limit, or a shovel that keeps failing would use it up.
-        let held = self.sessions.get(&from).into_iter().flat_map(|session| session.held.iter());
+        let held = self
+            .sessions
+            .get(&from)
+            .into_iter()
+            .flat_map(|session| session.held.iter());
         for delivery in Vec::from_iter(held.map(|held| held.id)) {
             match self.take_delivery(from, delivery) {
                 Some(held) if is_published(delivery.0) => {
@@ -198,12 +245,22 @@ impl Queues {
         self.disconnect(to.connection);
     }
 
-    fn connect_end(&mut self, session: SessionId, key: &ParameterKey, end: &End) -> Result<(), Error> {
+    fn connect_end(
+        &mut self,
+        session: SessionId,
+        key: &ParameterKey,
+        end: &End,
+    ) -> Result<(), Error> {
         let (uri, name) = (end.uri(), format!("Shovel {}", key[2]));
         if let Some(user) = &uri.user
-            && uri.password.as_ref().is_some_and(|password| !self.authenticate(user, password))
+            && uri
+                .password
+                .as_ref()
+                .is_some_and(|password| !self.authenticate(user, password))
         {
-            return Err(ErrorKind::AccessRefused.because(format!("the login of user '{user}' was refused")));
+            return Err(
+                ErrorKind::AccessRefused.because(format!("the login of user '{user}' was refused"))
+            );
         }
         let client = Client {
             vhost: uri.vhost.clone(),
@@ -219,12 +276,27 @@ impl Queues {
     }
 
     /// An end without a password has no permissions to pass, but it must not give its author a topic that the author can't read.
-    fn permit_author(&self, key: &ParameterKey, end: &End, topic: Option<&str>) -> Result<(), Error> {
-        let author = self.parameters.get(key).and_then(|parameter| parameter.author.clone());
+    fn permit_author(
+        &self,
+        key: &ParameterKey,
+        end: &End,
+        topic: Option<&str>,
+    ) -> Result<(), Error> {
+        let author = self
+            .parameters
+            .get(key)
+            .and_then(|parameter| parameter.author.clone());
         let Some((user, topic)) = author.filter(|_| end.uri().is_anonymous()).zip(topic) else {
             return Ok(());
         };
-        self.permit_topic(&Client { user, is_checked: true, ..Client::default() }, topic)
+        self.permit_topic(
+            &Client {
+                user,
+                is_checked: true,
+                ..Client::default()
+            },
+            topic,
+        )
     }
 
     /// Finds a queue, or declares it as a durable one.
@@ -238,11 +310,19 @@ impl Queues {
         match self.declare_queue(session, name, None) {
             Err(error) if error.kind == ErrorKind::NotFound && !end.is_predeclared => {
                 let arguments = end.queue_arguments.clone();
-                self.permit_author(key, end, arguments.get("x-kafka-topic").and_then(Value::as_str))?;
+                self.permit_author(
+                    key,
+                    end,
+                    arguments.get("x-kafka-topic").and_then(Value::as_str),
+                )?;
                 self.declare_queue(
                     session,
                     name,
-                    Some(QueueSpec { durable: true, arguments, ..QueueSpec::default() }),
+                    Some(QueueSpec {
+                        durable: true,
+                        arguments,
+                        ..QueueSpec::default()
+                    }),
                 )
             }
             found => found,
@@ -259,23 +339,41 @@ impl Queues {
     ) -> Result<Declared, Error> {
         self.declare_exchange(session, exchange, None)?;
         let parameter = self.parameters.get(key).cloned();
-        let kept =
-            parameter.as_ref().and_then(|it| self.declare_queue(session, it.queue.as_ref()?, None).ok());
+        let kept = parameter
+            .as_ref()
+            .and_then(|it| self.declare_queue(session, it.queue.as_ref()?, None).ok());
         let queue = match kept {
             Some(queue) => queue,
             None => self.atomically(|queues| {
                 let arguments = Table::from_iter([("x-queue-type", Value::text("classic"))]);
-                let spec = QueueSpec { durable: true, arguments, ..QueueSpec::default() };
-                queues.declare_queue(session, "", Some(spec)).inspect(|queue| {
-                    if let Some(mut parameter) = parameter {
-                        parameter.queue = Some(queue.name.clone());
-                        queues.store_parameter(key.clone(), parameter);
-                    }
-                })
+                let spec = QueueSpec {
+                    durable: true,
+                    arguments,
+                    ..QueueSpec::default()
+                };
+                queues
+                    .declare_queue(session, "", Some(spec))
+                    .inspect(|queue| {
+                        if let Some(mut parameter) = parameter {
+                            parameter.queue = Some(queue.name.clone());
+                            queues.store_parameter(key.clone(), parameter);
+                        }
+                    })
             })?,
         };
-        let (destination, key) = (Destination::Queue(queue.name.clone()), binding_key.to_owned().into());
-        self.bind(session, exchange, Binding { destination, key, arguments: Table::default() })?;
+        let (destination, key) = (
+            Destination::Queue(queue.name.clone()),
+            binding_key.to_owned().into(),
+        );
+        self.bind(
+            session,
+            exchange,
+            Binding {
+                destination,
+                key,
+                arguments: Table::default(),
+            },
+        )?;
         self.declare_queue(session, &queue.name, None)
     }
 }

@@ -20,7 +20,8 @@ impl Queues {
     /// Of each virtual host. It takes a pass over all queues and sessions.
     pub fn vhost_stats(&self) -> SortedMap<Name, Stats<'_>> {
         let all = self.vhosts.iter().zip(self.vhost_counts().into_values());
-        all.map(|((name, vhost), counts)| (name.clone(), vhost.meter.view(self.now, counts))).collect()
+        all.map(|((name, vhost), counts)| (name.clone(), vhost.meter.view(self.now, counts)))
+            .collect()
     }
 
     /// What clients have published to an exchange.
@@ -32,13 +33,20 @@ impl Queues {
     /// Of one queue.
     pub fn queue_stats(&self, vhost: &str, name: &str) -> Option<Stats<'_>> {
         let queue = self.lookup(vhost, name)?;
-        Some(queue.meter.view(self.now, queue_counts(queue, self.ready_count(queue))))
+        Some(
+            queue
+                .meter
+                .view(self.now, queue_counts(queue, self.ready_count(queue))),
+        )
     }
 
     /// The bytes that a queue takes for itself and its entries. Contents are shared between queues, and don't count.
     pub fn queue_memory(&self, vhost: &str, name: &str) -> usize {
         self.lookup(vhost, name).map_or(0, |queue| {
-            let lists = queue.ready.levels().chain([&queue.held, &queue.dead.entries]);
+            let lists = queue
+                .ready
+                .levels()
+                .chain([&queue.held, &queue.dead.entries]);
             size_of::<Queue>() + lists.map(|entries| entries.heap_bytes()).sum::<usize>()
         })
     }
@@ -51,15 +59,24 @@ impl Queues {
     }
 
     /// The bytes of a connection, and what it has negotiated if its protocol does that.
-    pub fn connection_stats(&self, connection: ConnectionId) -> Option<(Stats<'_>, Option<Tuning>)> {
+    pub fn connection_stats(
+        &self,
+        connection: ConnectionId,
+    ) -> Option<(Stats<'_>, Option<Tuning>)> {
         let connection = self.connections.get(&connection)?;
-        Some((connection.meter.view(self.now, connection.meter.counts), connection.tuning))
+        Some((
+            connection.meter.view(self.now, connection.meter.counts),
+            connection.tuning,
+        ))
     }
 
     /// Of one session.
     pub fn session_stats(&self, session: SessionId) -> Option<(Stats<'_>, SessionMode)> {
         let session = self.sessions.get(&session)?;
-        Some((session.meter.view(self.now, session.meter.counts), session.mode))
+        Some((
+            session.meter.view(self.now, session.meter.counts),
+            session.mode,
+        ))
     }
 
     /// Notes what an open connection has negotiated.
@@ -92,7 +109,11 @@ impl Queues {
     }
 
     pub(super) fn count_publish(&mut self, vhost: &str, exchange: &str, is_routed: bool) {
-        if let Some(exchange) = self.vhosts.get_mut(vhost).and_then(|it| it.exchanges.get_mut(exchange)) {
+        if let Some(exchange) = self
+            .vhosts
+            .get_mut(vhost)
+            .and_then(|it| it.exchanges.get_mut(exchange))
+        {
             exchange.meter.counts[Stat::Published] += 1;
             exchange.meter.counts[Stat::Unroutable] += u64::from(!is_routed);
         }
@@ -115,7 +136,10 @@ impl Queues {
         let totals = Vec::from_iter(self.vhost_counts().into_values());
         for (vhost, counts) in self.vhosts.values_mut().zip(totals) {
             vhost.meter.sample(at, counts);
-            vhost.exchanges.values_mut().for_each(|it| it.meter.sample(at, it.meter.counts));
+            vhost
+                .exchanges
+                .values_mut()
+                .for_each(|it| it.meter.sample(at, it.meter.counts));
         }
         let ready = Vec::from_iter(self.queues.values().map(|queue| self.ready_count(queue)));
         for (queue, ready) in self.queues.values_mut().zip(ready) {
@@ -123,19 +147,32 @@ impl Queues {
             queue.meter.sample(at, counts);
         }
         let sessions = self.sessions.values_mut().map(|session| &mut session.meter);
-        let connections = self.connections.values_mut().map(|connection| &mut *connection.meter);
-        sessions.chain(connections).chain([&mut self.churn]).for_each(|meter| meter.sample(at, meter.counts));
+        let connections = self
+            .connections
+            .values_mut()
+            .map(|connection| &mut *connection.meter);
+        sessions
+            .chain(connections)
+            .chain([&mut self.churn])
+            .for_each(|meter| meter.sample(at, meter.counts));
     }
 
     fn vhost_counts(&self) -> SortedMap<&str, Counts> {
-        let mut all: SortedMap<_, _> =
-            self.vhosts.iter().map(|(name, it)| (&**name, it.meter.counts)).collect();
+        let mut all: SortedMap<_, _> = self
+            .vhosts
+            .iter()
+            .map(|(name, it)| (&**name, it.meter.counts))
+            .collect();
         for session in self.sessions.values() {
             if let Some(counts) = all.get_mut(&*session.client.vhost) {
                 counts.add(&session.meter.counts);
             }
         }
-        for queue in self.queues.values().filter(|queue| queue.role != Role::Reply && !queue.is_delay()) {
+        for queue in self
+            .queues
+            .values()
+            .filter(|queue| queue.role != Role::Reply && !queue.is_delay())
+        {
             if let Some(counts) = all.get_mut(&*queue.vhost) {
                 counts[Stat::Ready] += self.ready_count(queue);
                 counts[Stat::Unacked] += queue.held.len() as u64;

@@ -13,8 +13,8 @@ use crate::state::{Appending, Confirm, Purpose, Timer};
 use crate::store::{Mark, Store, record};
 use crate::vhost::Route;
 use crate::{
-    ConsumerId, DeliveryId, DropReason, Error, ErrorKind, Message, MessageId, Name, QueueSettings, QueueSpec,
-    Queues, ReaderId, SessionId, StreamOffset, Table, TopicRequest, Value,
+    ConsumerId, DeliveryId, DropReason, Error, ErrorKind, Message, MessageId, Name, QueueSettings,
+    QueueSpec, Queues, ReaderId, SessionId, StreamOffset, Table, TopicRequest, Value,
 };
 
 /// `max.message.bytes` of a stream's topic: room for the largest body and its properties.
@@ -30,7 +30,10 @@ pub(super) const SEPARATE: &str =
     "Kafka's topics are separate from the queues here, because their logins differ";
 
 fn forget(store: &mut Store, queue: QueueId, positions: &Positions) {
-    positions.offsets.keys().for_each(|partition| store.undefine(&record::position_key(queue.0, *partition)));
+    positions
+        .offsets
+        .keys()
+        .for_each(|partition| store.undefine(&record::position_key(queue.0, *partition)));
 }
 
 impl Queues {
@@ -46,18 +49,29 @@ impl Queues {
 
     /// The answer to a request. `Ok(true)` says that a `Create` has made a new topic.
     pub fn topic_done(&mut self, id: u64, result: Result<bool, String>) {
-        let Some((purpose, session)) = self.topics.open.remove(&id) else { return };
+        let Some((purpose, session)) = self.topics.open.remove(&id) else {
+            return;
+        };
         if let Some(session) = session.and_then(|session| self.sessions.get_mut(&session)) {
             session.requests.remove(&id);
         }
         match purpose {
             Purpose::Create(queue, topic) => self.topic_created(queue, topic, session, result),
             Purpose::Append(message, stream) => {
-                let letter = self.topics.appending.get(&message).and_then(|it| it.held_letter);
-                let is_held =
-                    letter.is_some_and(|it| self.letter_appended(it, stream, result.as_ref().err()));
-                if let Some(stream) = self.queues.get(&stream).filter(|_| result.is_err() && !is_held) {
-                    self.trace.dropped(stream, message, DropReason::TopicRefused);
+                let letter = self
+                    .topics
+                    .appending
+                    .get(&message)
+                    .and_then(|it| it.held_letter);
+                let is_held = letter
+                    .is_some_and(|it| self.letter_appended(it, stream, result.as_ref().err()));
+                if let Some(stream) = self
+                    .queues
+                    .get(&stream)
+                    .filter(|_| result.is_err() && !is_held)
+                {
+                    self.trace
+                        .dropped(stream, message, DropReason::TopicRefused);
                 }
                 if result.is_err() {
                     self.trace.appends.end(stream, message, None);
@@ -74,8 +88,18 @@ impl Queues {
     ///
     /// The positions in another topic stay until a record of this one comes, since a broker that lags behind may name a deleted one.
     pub fn positions(&mut self, reader: ReaderId, topic_id: u128) -> Vec<(i32, i64)> {
-        let queue = self.topics.sources.get(&reader).and_then(|id| self.queues.get_mut(id));
-        let Some(Queue { id, spec, source: Some(source), .. }) = queue.map(|queue| &mut **queue) else {
+        let queue = self
+            .topics
+            .sources
+            .get(&reader)
+            .and_then(|id| self.queues.get_mut(id));
+        let Some(Queue {
+            id,
+            spec,
+            source: Some(source),
+            ..
+        }) = queue.map(|queue| &mut **queue)
+        else {
             return Vec::new();
         };
         source.topic_id = topic_id;
@@ -83,17 +107,31 @@ impl Queues {
             return Vec::new();
         }
         source.positions.topic_id = topic_id;
-        let offsets =
-            Vec::from_iter(source.positions.offsets.iter().map(|(partition, offset)| (*partition, *offset)));
+        let offsets = Vec::from_iter(
+            source
+                .positions
+                .offsets
+                .iter()
+                .map(|(partition, offset)| (*partition, *offset)),
+        );
         // This writes only those that were stored without an id.
         for (partition, offset) in offsets.iter().filter(|_| spec.durable) {
-            self.store.define(record::position_key(id.0, *partition), record::position(*offset, topic_id));
+            self.store.define(
+                record::position_key(id.0, *partition),
+                record::position(*offset, topic_id),
+            );
         }
         offsets
     }
 
     /// A record for a reader that has credit.
-    pub fn topic_record(&mut self, reader: ReaderId, partition: i32, offset: i64, message: Message) {
+    pub fn topic_record(
+        &mut self,
+        reader: ReaderId,
+        partition: i32,
+        offset: i64,
+        message: Message,
+    ) {
         match self.topics.sources.get(&reader) {
             Some(&queue) => self.take_record(queue, partition, offset, &message),
             None => self.deliver_record(ConsumerId(reader.0), partition, offset, &message),
@@ -122,39 +160,64 @@ impl Queues {
     pub fn find_topic(&mut self, session: SessionId, name: &str) -> bool {
         let is_possible = !self.is_separate()
             && self.scope(session).is_ok_and(|(session, vhost)| {
-                &*session.client.vhost == "/" && is_plain_topic(name) && !vhost.queues.contains_key(name)
+                &*session.client.vhost == "/"
+                    && is_plain_topic(name)
+                    && !vhost.queues.contains_key(name)
             });
         if is_possible {
-            self.request(Purpose::Other, Some(session), |id| TopicRequest::List { id });
+            self.request(Purpose::Other, Some(session), |id| TopicRequest::List {
+                id,
+            });
         }
         is_possible
     }
 
     /// After loading, asks for the topics if a queue's dead letters may go to one that no stream was declared for.
     pub(super) fn list_for_dead_letters(&mut self) {
-        let mut settings =
-            self.queues.values().filter(|queue| &*queue.vhost == "/").map(|queue| &queue.settings);
+        let mut settings = self
+            .queues
+            .values()
+            .filter(|queue| &*queue.vhost == "/")
+            .map(|queue| &queue.settings);
         self.topics.is_listing = settings.any(|settings| {
-            let key = settings.dead_letter_key.as_deref().and_then(|key| std::str::from_utf8(key).ok());
+            let key = settings
+                .dead_letter_key
+                .as_deref()
+                .and_then(|key| std::str::from_utf8(key).ok());
             settings.dead_letter_exchange.as_deref() == Some("")
                 && key.is_some_and(|key| is_plain_topic(key) && self.lookup("/", key).is_none())
         });
-        let shovelled = self.shovels.all.values().flat_map(|shovel| shovel.spec.queues());
-        self.topics.is_listing |= shovelled
-            .into_iter()
-            .any(|(vhost, name)| vhost == "/" && is_plain_topic(name) && self.lookup("/", name).is_none());
+        let shovelled = self
+            .shovels
+            .all
+            .values()
+            .flat_map(|shovel| shovel.spec.queues());
+        self.topics.is_listing |= shovelled.into_iter().any(|(vhost, name)| {
+            vhost == "/" && is_plain_topic(name) && self.lookup("/", name).is_none()
+        });
         if self.topics.is_listing {
             self.request(Purpose::FirstList, None, |id| TopicRequest::List { id });
         }
     }
 
-    pub(super) fn stream_role(vhost: &str, name: &Name, owns_topic: bool, is_separate: bool) -> Role {
-        Role::Stream { topic: topic_of(vhost, name, is_separate), is_declared: true, owns_topic }
+    pub(super) fn stream_role(
+        vhost: &str,
+        name: &Name,
+        owns_topic: bool,
+        is_separate: bool,
+    ) -> Role {
+        Role::Stream {
+            topic: topic_of(vhost, name, is_separate),
+            is_declared: true,
+            owns_topic,
+        }
     }
 
     pub(super) fn check_source(&self, queue: Resource, topic: &str) -> Result<(), Error> {
         if self.is_separate() {
-            return refuse(format!("invalid arg 'x-kafka-topic' for {queue}: {SEPARATE}"));
+            return refuse(format!(
+                "invalid arg 'x-kafka-topic' for {queue}: {SEPARATE}"
+            ));
         }
         if is_plain_topic(topic) {
             return Ok(());
@@ -166,7 +229,9 @@ impl Queues {
 
     /// A queue's ready messages; a stream's records, as last heard.
     pub(super) fn ready_count(&self, queue: &Queue) -> u64 {
-        queue.topic().map_or(queue.ready.len(), |topic| self.topics.known.get(topic).copied().unwrap_or(0))
+        queue.topic().map_or(queue.ready.len(), |topic| {
+            self.topics.known.get(topic).copied().unwrap_or(0)
+        })
     }
 
     /// Makes a stream of each topic whose name is free in `/`.
@@ -179,20 +244,41 @@ impl Queues {
     fn show_topic(&mut self, topic: Name) {
         if !self.is_separate()
             && is_plain_topic(&topic)
-            && self.vhosts.get("/").is_some_and(|vhost| !vhost.queues.contains_key(&topic))
+            && self
+                .vhosts
+                .get("/")
+                .is_some_and(|vhost| !vhost.queues.contains_key(&topic))
         {
             let arguments = Table::from_iter([("x-queue-type", Value::text("stream"))]);
-            let spec = QueueSpec { durable: true, arguments, ..QueueSpec::default() };
-            let role = Role::Stream { topic: topic.clone(), is_declared: false, owns_topic: false };
+            let spec = QueueSpec {
+                durable: true,
+                arguments,
+                ..QueueSpec::default()
+            };
+            let role = Role::Stream {
+                topic: topic.clone(),
+                is_declared: false,
+                owns_topic: false,
+            };
             let id = QueueId(self.next_id());
-            self.insert_queue(Queue::new(self.now, id, "/".into(), topic, role, QueueType::Stream, spec));
+            self.insert_queue(Queue::new(
+                self.now,
+                id,
+                "/".into(),
+                topic,
+                role,
+                QueueType::Stream,
+                spec,
+            ));
             self.audit_retention(id, &QueueSettings::default());
         }
     }
 
     /// Makes a declared stream of one that was only a topic. The topic keeps its configs, and outlives the stream.
     pub(super) fn declare_topic(&mut self, id: QueueId, spec: Option<QueueSpec>) {
-        let Some(queue) = self.queues.get_mut(&id) else { return };
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
         queue.role = Self::stream_role(&queue.vhost, &queue.name, false, false);
         if let Some(spec) = spec {
             queue.spec = spec;
@@ -211,25 +297,33 @@ impl Queues {
 
     /// Asks for the topic, if this queue is a stream.
     pub(super) fn create_topic(&mut self, queue: QueueId, session: Option<SessionId>) {
-        let Some((topic, settings)) =
-            self.queues.get(&queue).and_then(|it| Some((it.topic()?.clone(), &it.settings)))
+        let Some((topic, settings)) = self
+            .queues
+            .get(&queue)
+            .and_then(|it| Some((it.topic()?.clone(), &it.settings)))
         else {
             return;
         };
-        let limit =
-            |limit: Option<u64>| limit.map_or(-1, |limit| limit.min(i64::MAX as u64) as i64).to_string();
+        let limit = |limit: Option<u64>| {
+            limit
+                .map_or(-1, |limit| limit.min(i64::MAX as u64) as i64)
+                .to_string()
+        };
         let mut configs = vec![
-            ("retention.ms", limit(settings.max_age.map(|age| age.as_millis() as u64))),
+            (
+                "retention.ms",
+                limit(settings.max_age.map(|age| age.as_millis() as u64)),
+            ),
             ("retention.bytes", limit(settings.max_bytes)),
             ("max.message.bytes", RECORD_BYTES_MAX.to_string()),
         ];
         // Within the bounds that Kafka allows.
-        let segment_bytes = settings.segment_bytes.map(|bytes| bytes.clamp(1 << 20, i32::MAX as u64));
+        let segment_bytes = settings
+            .segment_bytes
+            .map(|bytes| bytes.clamp(1 << 20, i32::MAX as u64));
         configs.extend(segment_bytes.map(|bytes| ("segment.bytes", bytes.to_string())));
-        self.request(Purpose::Create(queue, topic.clone()), session, |id| TopicRequest::Create {
-            id,
-            topic,
-            configs,
+        self.request(Purpose::Create(queue, topic.clone()), session, |id| {
+            TopicRequest::Create { id, topic, configs }
         });
     }
 
@@ -242,8 +336,10 @@ impl Queues {
     ) {
         let Some(queue) = self.queues.get_mut(&id) else {
             // The stream was deleted meanwhile. One that was declared again since then takes the topic over.
-            let heir =
-                self.queues.values().find(|queue| queue.is_declared() && queue.topic() == Some(&topic));
+            let heir = self
+                .queues
+                .values()
+                .find(|queue| queue.is_declared() && queue.topic() == Some(&topic));
             return match heir.map(|queue| queue.id) {
                 _ if result != Ok(true) => {}
                 Some(heir) => self.topic_created(heir, topic, None, result),
@@ -252,14 +348,26 @@ impl Queues {
         };
         match (result, session) {
             (Ok(true), _) => {
-                queue.role = Role::Stream { topic, is_declared: true, owns_topic: true };
+                queue.role = Role::Stream {
+                    topic,
+                    is_declared: true,
+                    owns_topic: true,
+                };
                 let key = record::key(record::QUEUE, &[&queue.vhost, &queue.name]);
                 self.store_queue(id);
                 if let Some(session) = session {
                     self.await_definition(session, &key);
                 }
             }
-            (Ok(false), _) if matches!(queue.role, Role::Stream { owns_topic: false, .. }) => {
+            (Ok(false), _)
+                if matches!(
+                    queue.role,
+                    Role::Stream {
+                        owns_topic: false,
+                        ..
+                    }
+                ) =>
+            {
                 self.audit_retention(id, &QueueSettings::default());
             }
             (Err(why), Some(session)) => {
@@ -273,18 +381,31 @@ impl Queues {
 
     fn delete_topic(&mut self, topic: Name, session: Option<SessionId>) {
         self.topics.known.remove(&topic);
-        self.request(Purpose::Other, session, |id| TopicRequest::Delete { id, topic });
+        self.request(Purpose::Other, session, |id| TopicRequest::Delete {
+            id,
+            topic,
+        });
     }
 
     /// Ends what a deleted queue had to do with Kafka.
     pub(super) fn close_topics(&mut self, queue: &Queue, session: Option<SessionId>) {
         if let Some(source) = &queue.source {
             self.topics.sources.remove(&source.reader);
-            self.topics.requests.push_back(TopicRequest::Close(source.reader));
+            self.topics
+                .requests
+                .push_back(TopicRequest::Close(source.reader));
             forget(&mut self.store, queue.id, &source.positions);
         }
-        if let Role::Stream { topic, owns_topic, .. } = &queue.role {
-            self.topics.requests.extend(queue.consumers.iter().map(|it| TopicRequest::Close(ReaderId(it.0))));
+        if let Role::Stream {
+            topic, owns_topic, ..
+        } = &queue.role
+        {
+            self.topics.requests.extend(
+                queue
+                    .consumers
+                    .iter()
+                    .map(|it| TopicRequest::Close(ReaderId(it.0))),
+            );
             if *owns_topic {
                 self.delete_topic(topic.clone(), session);
             }
@@ -313,7 +434,12 @@ impl Queues {
     }
 
     /// Sends a message into the topics of streams, if there are any.
-    pub(super) fn append(&mut self, id: MessageId, message: &Message, topics: Vec<(QueueId, Name)>) {
+    pub(super) fn append(
+        &mut self,
+        id: MessageId,
+        message: &Message,
+        topics: Vec<(QueueId, Name)>,
+    ) {
         if topics.is_empty() {
             return;
         }
@@ -335,15 +461,21 @@ impl Queues {
                 self.trace.appends.begin(stream, id, &message);
             }
             let message = message.clone();
-            self.request(Purpose::Append(id, stream), None, |id| TopicRequest::Append { id, topic, message });
+            self.request(Purpose::Append(id, stream), None, |id| {
+                TopicRequest::Append { id, topic, message }
+            });
         }
     }
 
     fn appended(&mut self, id: MessageId, is_refused: bool) {
-        let Some(appending) = self.topics.appending.get_mut(&id) else { return };
+        let Some(appending) = self.topics.appending.get_mut(&id) else {
+            return;
+        };
         appending.is_refused |= is_refused;
         appending.left -= 1;
-        let Some(appending) = (appending.left == 0).then(|| self.topics.appending.remove(&id)).flatten()
+        let Some(appending) = (appending.left == 0)
+            .then(|| self.topics.appending.remove(&id))
+            .flatten()
         else {
             return;
         };
@@ -353,9 +485,15 @@ impl Queues {
             self.atomically(|queues| queues.store.remove_entry(queue, &entry));
         }
         if let Some(confirm) = appending.confirm {
-            self.confirm(Confirm { accepted: confirm.accepted && !appending.is_refused, ..confirm });
+            self.confirm(Confirm {
+                accepted: confirm.accepted && !appending.is_refused,
+                ..confirm
+            });
         }
-        if let Some(session) = appending.session.and_then(|session| self.sessions.get_mut(&session)) {
+        if let Some(session) = appending
+            .session
+            .and_then(|session| self.sessions.get_mut(&session))
+        {
             session.appends.remove(&id.0);
         }
     }
@@ -370,13 +508,21 @@ impl Queues {
         if session.is_some() {
             self.await_request(reader.0, Purpose::Other, session);
         }
-        self.topics.requests.push_back(TopicRequest::Open { reader, topic, from });
+        self.topics.requests.push_back(TopicRequest::Open {
+            reader,
+            topic,
+            from,
+        });
     }
 
     /// Asks for as many records as a stream's consumer has room for.
     pub(super) fn ask_stream(&mut self, id: ConsumerId) {
-        let Some(consumer) = self.consumers.get_mut(&id) else { return };
-        let Some(session) = self.sessions.get_mut(&consumer.session) else { return };
+        let Some(consumer) = self.consumers.get_mut(&id) else {
+            return;
+        };
+        let Some(session) = self.sessions.get_mut(&consumer.session) else {
+            return;
+        };
         if !session.is_writable || session.is_far_ahead() {
             session.passed_over.insert((consumer.served_at, id));
             return;
@@ -385,27 +531,42 @@ impl Queues {
             None => consumer.spec.prefetch.saturating_sub(consumer.unacked),
             Some(_) => {
                 let session = consumer.session;
-                self.pass_records(id).map_or(0, |()| self.credit(session) as u32)
+                self.pass_records(id)
+                    .map_or(0, |()| self.credit(session) as u32)
             }
         };
-        let Some(consumer) = self.consumers.get_mut(&id) else { return };
+        let Some(consumer) = self.consumers.get_mut(&id) else {
+            return;
+        };
         let records = room.min(CREDIT_MAX).saturating_sub(consumer.credit);
         if records > consumer.credit {
             consumer.credit += records;
-            self.topics.requests.push_back(TopicRequest::Credit { reader: ReaderId(id.0), records });
+            self.topics.requests.push_back(TopicRequest::Credit {
+                reader: ReaderId(id.0),
+                records,
+            });
         }
     }
 
     fn deliver_record(&mut self, id: ConsumerId, partition: i32, offset: i64, message: &Message) {
         let mut message_id = MessageId(self.next_id());
-        let Some(consumer) = self.consumers.get_mut(&id) else { return };
+        let Some(consumer) = self.consumers.get_mut(&id) else {
+            return;
+        };
         let queue = consumer.queue;
         consumer.credit = consumer.credit.saturating_sub(1);
-        if consumer.stream_filter.as_ref().is_some_and(|filter| !filter.matches(message)) {
+        if consumer
+            .stream_filter
+            .as_ref()
+            .is_some_and(|filter| !filter.matches(message))
+        {
             return self.ask_stream(id);
         }
         if self.trace.is_watched() {
-            message_id = self.trace.appends.identify(queue, (partition, offset), message, message_id);
+            message_id =
+                self.trace
+                    .appends
+                    .identify(queue, (partition, offset), message, message_id);
         }
         let record = Outgoing {
             is_first_of_group: false,
@@ -431,14 +592,20 @@ impl Queues {
 
     pub(super) fn send_record(&mut self, id: ConsumerId, record: Outgoing) {
         let delivery = DeliveryId(self.next_id());
-        let Some(consumer) = self.consumers.get_mut(&id) else { return };
+        let Some(consumer) = self.consumers.get_mut(&id) else {
+            return;
+        };
         let (to, needs_ack) = (consumer.session, record.needs_ack);
-        let (Some(session), Some(queue)) = (self.sessions.get_mut(&to), self.queues.get(&record.queue))
+        let (Some(session), Some(queue)) =
+            (self.sessions.get_mut(&to), self.queues.get(&record.queue))
         else {
             return;
         };
         consumer.unacked += u32::from(needs_ack);
-        let timeout = queue.settings.consumer_timeout.unwrap_or(self.limits.consumer_timeout);
+        let timeout = queue
+            .settings
+            .consumer_timeout
+            .unwrap_or(self.limits.consumer_timeout);
         let deadline = if needs_ack { self.now + timeout } else { NEVER };
         session.held.insert(Held {
             id: delivery,
@@ -450,16 +617,33 @@ impl Queues {
             is_limited: false,
         });
         session.use_credit(false);
-        self.agenda.advance_timer(Timer::Session(to), &mut session.timer, deadline);
-        self.agenda.send(to, session, Pending::Delivery(Outgoing { id: Some(delivery), ..record }));
+        self.agenda
+            .advance_timer(Timer::Session(to), &mut session.timer, deadline);
+        self.agenda.send(
+            to,
+            session,
+            Pending::Delivery(Outgoing {
+                id: Some(delivery),
+                ..record
+            }),
+        );
     }
 
     /// Begins to read the topic, if this queue has `x-kafka-topic`.
     pub(super) fn open_source(&mut self, id: QueueId, positions: Positions) {
         let reader = ReaderId(self.next_id());
-        let Some(queue) = self.queues.get_mut(&id) else { return };
-        let Some(topic) = queue.settings.source_topic.clone() else { return };
-        queue.source = Some(Source { reader, credit: 0, topic_id: positions.topic_id, positions });
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
+        let Some(topic) = queue.settings.source_topic.clone() else {
+            return;
+        };
+        queue.source = Some(Source {
+            reader,
+            credit: 0,
+            topic_id: positions.topic_id,
+            positions,
+        });
         self.agenda.touch(queue);
         self.topics.sources.insert(reader, id);
         self.open_reader(reader, topic, StreamOffset::First, None);
@@ -467,46 +651,89 @@ impl Queues {
 
     /// Asks for as many records as a queue with `x-kafka-topic` has room for.
     pub(super) fn ask_source(&mut self, id: QueueId) {
-        let Some(queue) = self.queues.get_mut(&id) else { return };
-        if self.store.is_disk_full() || self.store.journal.uncommitted_bytes() > SOURCE_UNCOMMITTED_BYTES {
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
+        if self.store.is_disk_full()
+            || self.store.journal.uncommitted_bytes() > SOURCE_UNCOMMITTED_BYTES
+        {
             self.agenda.waiting_queues.insert(id);
             return;
         }
         // A queue that would refuse messages leaves them in the topic. It takes one at a time if their sizes matter.
-        let limit = |limit: Option<u64>| limit.filter(|_| queue.settings.overflow != Overflow::DropHead);
-        let (max_length, max_bytes) = (limit(queue.settings.max_length), limit(queue.settings.max_bytes));
+        let limit =
+            |limit: Option<u64>| limit.filter(|_| queue.settings.overflow != Overflow::DropHead);
+        let (max_length, max_bytes) = (
+            limit(queue.settings.max_length),
+            limit(queue.settings.max_bytes),
+        );
         let (length, bytes) = queue.length();
         if bytes >= max_bytes.unwrap_or(u64::MAX).min(SOURCE_WINDOW.1) {
             return;
         }
-        let room = max_length.unwrap_or(u64::MAX).min(SOURCE_WINDOW.0).saturating_sub(length);
-        let room = room.min(if max_bytes.is_some() { 1 } else { CREDIT_MAX.into() }) as u32;
-        let Some(source) = &mut queue.source else { return };
+        let room = max_length
+            .unwrap_or(u64::MAX)
+            .min(SOURCE_WINDOW.0)
+            .saturating_sub(length);
+        let room = room.min(if max_bytes.is_some() {
+            1
+        } else {
+            CREDIT_MAX.into()
+        }) as u32;
+        let Some(source) = &mut queue.source else {
+            return;
+        };
         let records = room.saturating_sub(source.credit);
         if records > source.credit {
             source.credit += records;
-            self.topics.requests.push_back(TopicRequest::Credit { reader: source.reader, records });
+            self.topics.requests.push_back(TopicRequest::Credit {
+                reader: source.reader,
+                records,
+            });
         }
     }
 
     /// Adds a record to its queue, in one batch with the position after it.
     fn take_record(&mut self, id: QueueId, partition: i32, offset: i64, message: &Message) {
-        let Some(queue) = self.queues.get_mut(&id) else { return };
-        let Some(source) = &mut queue.source else { return };
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
+        let Some(source) = &mut queue.source else {
+            return;
+        };
         let next = offset.saturating_add(1);
         source.credit = source.credit.saturating_sub(1);
         let topic_id = source.topic_id;
         let replaced = (source.positions.topic_id != topic_id).then(|| {
-            std::mem::replace(&mut source.positions, Positions { topic_id, ..Positions::default() })
+            std::mem::replace(
+                &mut source.positions,
+                Positions {
+                    topic_id,
+                    ..Positions::default()
+                },
+            )
         });
         source.positions.offsets.insert(partition, next);
         let (vhost, is_durable) = (queue.vhost.clone(), queue.spec.durable);
         self.atomically(|queues| {
-            replaced.iter().for_each(|old| forget(&mut queues.store, id, old));
+            replaced
+                .iter()
+                .for_each(|old| forget(&mut queues.store, id, old));
             let route = Route::to(Some(id));
-            queues.place(&vhost, message, route, Origin { is_record: true, ..Origin::default() });
+            queues.place(
+                &vhost,
+                message,
+                route,
+                Origin {
+                    is_record: true,
+                    ..Origin::default()
+                },
+            );
             if is_durable {
-                queues.store.define(record::position_key(id.0, partition), record::position(next, topic_id));
+                queues.store.define(
+                    record::position_key(id.0, partition),
+                    record::position(next, topic_id),
+                );
             }
         });
     }

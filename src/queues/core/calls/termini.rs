@@ -26,22 +26,32 @@ pub trait Termini {
 
 impl Termini for Queues {
     fn declare_dynamic(&mut self, session: SessionId) -> Result<Name, Error> {
-        let spec = QueueSpec { exclusive: true, ..QueueSpec::default() };
+        let spec = QueueSpec {
+            exclusive: true,
+            ..QueueSpec::default()
+        };
         let id = self.ensure_queue(session, "", "amq.dyn-", spec)?;
         self.run();
         Ok(self.queues[&id].name.clone())
     }
 
     fn watch_queue(&mut self, session: SessionId, queue: &str) {
-        let id = self.sessions.get(&session).and_then(|it| Some(self.lookup(&it.client.vhost, queue)?.id));
+        let id = self
+            .sessions
+            .get(&session)
+            .and_then(|it| Some(self.lookup(&it.client.vhost, queue)?.id));
         if let Some(queue) = id.and_then(|id| self.queues.get_mut(&id)) {
-            queue.watchers.retain(|other| self.sessions.contains_key(other));
+            queue
+                .watchers
+                .retain(|other| self.sessions.contains_key(other));
             queue.watchers.push(session);
         }
     }
 
     fn unsettled(&self, session: SessionId) -> Vec<DeliveryId> {
-        self.sessions.get(&session).map_or(Vec::new(), |it| it.held.iter().map(|held| held.id).collect())
+        self.sessions.get(&session).map_or(Vec::new(), |it| {
+            it.held.iter().map(|held| held.id).collect()
+        })
     }
 
     fn describe_link(&mut self, session: SessionId, description: LinkDescription) {
@@ -62,7 +72,10 @@ impl Termini for Queues {
 impl Queues {
     pub(super) fn tell_of_deletion(&mut self, watchers: &[SessionId]) {
         for session in watchers {
-            self.fail(*session, ErrorKind::NotFound.because("the queue was deleted"));
+            self.fail(
+                *session,
+                ErrorKind::NotFound.because("the queue was deleted"),
+            );
         }
     }
 }

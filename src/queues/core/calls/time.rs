@@ -8,7 +8,10 @@ use crate::state::Timer;
 use crate::{ErrorKind, Queues, SessionId};
 
 impl Skewed for Queues {
-    #[expect(clippy::misnamed_getters, reason = "hosts and protocols go by the clients' clock")]
+    #[expect(
+        clippy::misnamed_getters,
+        reason = "hosts and protocols go by the clients' clock"
+    )]
     fn skew(&self) -> Skew {
         self.clients_skew
     }
@@ -18,8 +21,13 @@ impl Skewed for Queues {
         self.clients_skew = skew;
         if std::mem::replace(&mut self.skew, own) != own {
             // The deadlines of messages are dates, so the timers must be set again.
-            self.queues.values_mut().for_each(|queue| self.agenda.touch(queue));
-            self.trace.recording.iter_mut().for_each(|recording| recording.set_time(self.now, skew));
+            self.queues
+                .values_mut()
+                .for_each(|queue| self.agenda.touch(queue));
+            self.trace
+                .recording
+                .iter_mut()
+                .for_each(|recording| recording.set_time(self.now, skew));
         }
     }
 }
@@ -36,7 +44,10 @@ impl Queues {
         if now > self.now {
             self.sample(now);
             (self.now, self.agenda.routed_on, self.shovels.work) = (now, 0, 0);
-            self.trace.recording.iter_mut().for_each(|recording| recording.set_time(now, self.clients_skew));
+            self.trace
+                .recording
+                .iter_mut()
+                .for_each(|recording| recording.set_time(now, self.clients_skew));
         }
         while let Some(&(at, timer)) = self.agenda.timers.first()
             && at <= self.now
@@ -59,8 +70,15 @@ impl Queues {
 
     /// When `tick` is due. That is the next ms while long work goes on in steps.
     pub fn deadline(&self) -> Option<Instant> {
-        let timer = earliest(self.agenda.timers.first().map(|(at, _)| *at), self.next_late_ack());
-        let step = self.agenda.deferred.front().map(|_| self.now + Duration::from_millis(1));
+        let timer = earliest(
+            self.agenda.timers.first().map(|(at, _)| *at),
+            self.next_late_ack(),
+        );
+        let step = self
+            .agenda
+            .deferred
+            .front()
+            .map(|_| self.now + Duration::from_millis(1));
         if self.agenda.dirty.is_empty() {
             earliest(earliest(timer, step), self.shovel_deadline())
         } else {
@@ -79,23 +97,38 @@ impl Queues {
         for queue in self.queues.values_mut() {
             queue.used_at = queue.used_at + by;
         }
-        for held in self.sessions.values_mut().flat_map(|session| session.held.iter_mut()) {
+        for held in self
+            .sessions
+            .values_mut()
+            .flat_map(|session| session.held.iter_mut())
+        {
             held.deadline = held.deadline + by;
         }
     }
 
     fn check_acks(&mut self, id: SessionId) {
-        let Some(session) = self.sessions.get_mut(&id) else { return };
+        let Some(session) = self.sessions.get_mut(&id) else {
+            return;
+        };
         session.timer = NEVER;
         // A shovel holds messages for as long as its destination is full. RabbitMQ 4.2 has no time-out for links.
         if ShovelId::of(id.connection).is_some() || session.link.is_some() {
             return;
         }
-        let Some(first) = session.held.iter().min_by_key(|held| held.deadline) else { return };
+        let Some(first) = session.held.iter().min_by_key(|held| held.deadline) else {
+            return;
+        };
         if first.deadline > self.now {
-            return self.agenda.advance_timer(Timer::Session(id), &mut session.timer, first.deadline);
+            return self.agenda.advance_timer(
+                Timer::Session(id),
+                &mut session.timer,
+                first.deadline,
+            );
         }
-        let timeout = self.queues.get(&first.queue).and_then(|queue| queue.settings.consumer_timeout);
+        let timeout = self
+            .queues
+            .get(&first.queue)
+            .and_then(|queue| queue.settings.consumer_timeout);
         let text = format!(
             "delivery acknowledgement on channel {} timed out. Timeout value used: {} ms. This timeout value can be \
              configured, see consumers doc guide to learn more",

@@ -16,7 +16,8 @@ impl Queues {
     /// Switches the recording on or off. Switching it off forgets it.
     pub fn set_recording(&mut self, is_on: bool) {
         if is_on != self.trace.recording.is_some() {
-            self.trace.recording = is_on.then(|| Box::new(Recording::new(self.now, self.clients_skew)));
+            self.trace.recording =
+                is_on.then(|| Box::new(Recording::new(self.now, self.clients_skew)));
         }
     }
 
@@ -27,9 +28,15 @@ impl Queues {
 
     /// The recording shows the first message that `calls` publishes as made from this one.
     pub fn moving<T>(&mut self, message: MessageId, calls: impl FnOnce(&mut Self) -> T) -> T {
-        self.trace.recording.iter_mut().for_each(|recording| recording.moved = Some(message));
+        self.trace
+            .recording
+            .iter_mut()
+            .for_each(|recording| recording.moved = Some(message));
         let result = calls(self);
-        self.trace.recording.iter_mut().for_each(|recording| recording.moved = None);
+        self.trace
+            .recording
+            .iter_mut()
+            .for_each(|recording| recording.moved = None);
         result
     }
 
@@ -38,7 +45,9 @@ impl Queues {
         if self.trace.is_watched()
             && let Some((Purpose::Append(message, stream), _)) = self.topics.open.get(&id)
         {
-            self.trace.appends.end(*stream, *message, Some((partition, offset)));
+            self.trace
+                .appends
+                .end(*stream, *message, Some((partition, offset)));
         }
     }
 
@@ -50,28 +59,48 @@ impl Queues {
         route: &Route,
         origin: Origin,
     ) {
-        let Some(recording) =
-            self.trace.recording.as_mut().filter(|_| !is_advisory(&self.jms, vhost, message))
+        let Some(recording) = self
+            .trace
+            .recording
+            .as_mut()
+            .filter(|_| !is_advisory(&self.jms, vhost, message))
         else {
             return;
         };
-        let targets = || route.queues.iter().filter_map(|queue| self.queues.get(queue));
+        let targets = || {
+            route
+                .queues
+                .iter()
+                .filter_map(|queue| self.queues.get(queue))
+        };
         let queues = || targets().filter(|queue| !queue.is_delay());
-        let client = origin.connection.and_then(|id| Some((id, &self.connections.get(&id)?.client)));
+        let client = origin
+            .connection
+            .and_then(|id| Some((id, &self.connections.get(&id)?.client)));
         let (mut sender, mut has_share) = (None, false);
         if let Some((connection, client)) = client {
             let is_named = origin.is_jms || message.exchange.is_empty();
             let name: &[u8] = if is_named { &message.routing_key } else { &[] };
-            let place = Place { exchange: Some(&message.exchange), name, is_jms: origin.is_jms };
-            let traffic = recording.clients.count(connection, client, place, &|counts| {
-                counts.published += 1;
-                counts.unroutable += u64::from(route.queues.is_empty());
-            });
+            let place = Place {
+                exchange: Some(&message.exchange),
+                name,
+                is_jms: origin.is_jms,
+            };
+            let traffic = recording
+                .clients
+                .count(connection, client, place, &|counts| {
+                    counts.published += 1;
+                    counts.unroutable += u64::from(route.queues.is_empty());
+                });
             (has_share, sender) = (traffic.takes_share(self.now), Some(traffic.party.clone()));
         }
         let cause = origin.cause.or_else(|| recording.moved.take());
         let has_failed = route.queues.is_empty() || origin.is_dead_letter;
-        let occasion = if has_failed { Occasion::Failed } else { Occasion::Published };
+        let occasion = if has_failed {
+            Occasion::Failed
+        } else {
+            Occasion::Published
+        };
         let is_successor = cause.is_some_and(|cause| recording.message(cause).is_some());
         if !has_share && !is_successor && !recording.sampler.admits(self.now, occasion) {
             return;
@@ -79,8 +108,16 @@ impl Queues {
         let routing = Routing {
             sender,
             cause,
-            exchanges: route.exchanges.iter().take(Routing::NAMES_MAX).cloned().collect(),
-            queues: queues().take(Routing::NAMES_MAX).map(|queue| queue.name.clone()).collect(),
+            exchanges: route
+                .exchanges
+                .iter()
+                .take(Routing::NAMES_MAX)
+                .cloned()
+                .collect(),
+            queues: queues()
+                .take(Routing::NAMES_MAX)
+                .map(|queue| queue.name.clone())
+                .collect(),
             queue_count: queues().count(),
             is_delayed: targets().any(|queue| queue.is_delay()),
             is_from_topic: origin.is_record,
@@ -100,20 +137,34 @@ impl Queues {
         message: Option<&Arc<Message>>,
         occasion: Occasion,
     ) -> bool {
-        let Some(recording) = &mut self.trace.recording else { return false };
-        let recorded = recording.message(id).map(|recorded| recorded.content.is_some());
-        if recorded == Some(true) || recorded.is_none() && !recording.sampler.admits(self.now, occasion) {
+        let Some(recording) = &mut self.trace.recording else {
+            return false;
+        };
+        let recorded = recording
+            .message(id)
+            .map(|recorded| recorded.content.is_some());
+        if recorded == Some(true)
+            || recorded.is_none() && !recording.sampler.admits(self.now, occasion)
+        {
             return recorded.is_some();
         }
-        let Some(vhost) = self.queues.get(&queue).map(|queue| &queue.vhost) else { return false };
+        let Some(vhost) = self.queues.get(&queue).map(|queue| &queue.vhost) else {
+            return false;
+        };
         let message = message.or_else(|| self.store.message(id)).cloned();
-        if message.as_ref().is_some_and(|message| is_advisory(&self.jms, vhost, message)) {
+        if message
+            .as_ref()
+            .is_some_and(|message| is_advisory(&self.jms, vhost, message))
+        {
             return false;
         }
-        let content = message.map(|message| Content::new(&message, Some(message.clone()), &mut self.store));
+        let content =
+            message.map(|message| Content::new(&message, Some(message.clone()), &mut self.store));
         match (recorded, content) {
             (None, content) => recording.add(id, vhost.clone(), content, None),
-            (Some(_), Some(content)) => recording.change(id, |recorded| recorded.set_content(content)),
+            (Some(_), Some(content)) => {
+                recording.change(id, |recorded| recorded.set_content(content))
+            }
             (Some(_), None) => {}
         }
         true
@@ -130,24 +181,49 @@ impl Queues {
         if self.trace.recording.is_none() {
             return;
         }
-        let is_recorded = self.record_message(held.queue, held.message, Some(message), Occasion::Seen);
+        let is_recorded =
+            self.record_message(held.queue, held.message, Some(message), Occasion::Seen);
         let needs_ack = held.needs_ack;
-        let kind = |client, _| StepKind::Delivered { client, redelivered, needs_ack, offset };
-        self.record_step(session, held, &|counts| counts.delivered += 1, is_recorded.then_some(&kind));
+        let kind = |client, _| StepKind::Delivered {
+            client,
+            redelivered,
+            needs_ack,
+            offset,
+        };
+        self.record_step(
+            session,
+            held,
+            &|counts| counts.delivered += 1,
+            is_recorded.then_some(&kind),
+        );
     }
 
     pub(super) fn record_settlement(&mut self, session: SessionId, held: &Held, outcome: Outcome) {
         if self.trace.recording.is_none() {
             return;
         }
-        let occasion = if outcome == Outcome::Ack { Occasion::Seen } else { Occasion::Failed };
+        let occasion = if outcome == Outcome::Ack {
+            Occasion::Seen
+        } else {
+            Occasion::Failed
+        };
         let is_recorded = self.record_message(held.queue, held.message, None, occasion);
         let kind = |client, is_kept| match outcome {
-            Outcome::Ack => StepKind::Acked { client: Some(client), is_kept },
-            _ => StepKind::Rejected { client, requeue: outcome == Outcome::Requeue },
+            Outcome::Ack => StepKind::Acked {
+                client: Some(client),
+                is_kept,
+            },
+            _ => StepKind::Rejected {
+                client,
+                requeue: outcome == Outcome::Requeue,
+            },
         };
         let count = |counts: &mut Counts| {
-            *if outcome == Outcome::Ack { &mut counts.acked } else { &mut counts.rejected } += 1
+            *if outcome == Outcome::Ack {
+                &mut counts.acked
+            } else {
+                &mut counts.rejected
+            } += 1
         };
         self.record_step(session, held, &count, is_recorded.then_some(&kind));
     }
@@ -165,10 +241,20 @@ impl Queues {
             && let Some(state) = self.sessions.get(&session)
             && (kind.is_some() || !has_advisories(queue))
         {
-            let place = Place { exchange: None, name: queue.name.as_bytes(), is_jms: false };
+            let place = Place {
+                exchange: None,
+                name: queue.name.as_bytes(),
+                is_jms: false,
+            };
             // An operator who looks at a message or moves it is no consumer.
-            let count: &dyn Fn(&mut Counts) = if state.client.protocol.is_some() { count } else { &|_| {} };
-            let traffic = recording.clients.count(session.connection, &state.client, place, count);
+            let count: &dyn Fn(&mut Counts) = if state.client.protocol.is_some() {
+                count
+            } else {
+                &|_| {}
+            };
+            let traffic = recording
+                .clients
+                .count(session.connection, &state.client, place, count);
             if let Some(kind) = kind {
                 let kind = kind(traffic.party.clone(), queue.topic().is_some());
                 recording.step(held.message, Some(&queue.name), kind);

@@ -6,8 +6,9 @@ use crate::queue::{Queue, Role};
 use crate::session::Connection;
 use crate::vhost::{Exchange, Vhost};
 use crate::{
-    Binding, ConnectionId, ConnectionView, ConsumerId, ConsumerView, Counters, Destination, ExchangeView,
-    MessageView, Name, Permission, Policy, QueueView, Queues, SessionView, User, VhostSpec,
+    Binding, ConnectionId, ConnectionView, ConsumerId, ConsumerView, Counters, Destination,
+    ExchangeView, MessageView, Name, Permission, Policy, QueueView, Queues, SessionView, User,
+    VhostSpec,
 };
 
 impl Queues {
@@ -36,7 +37,10 @@ impl Queues {
         &'a self,
         vhost: &str,
     ) -> impl Iterator<Item = (&'a Name, &'a Permission)> + use<'a> {
-        self.vhosts.get(vhost).into_iter().flat_map(|vhost| &vhost.permissions)
+        self.vhosts
+            .get(vhost)
+            .into_iter()
+            .flat_map(|vhost| &vhost.permissions)
     }
 
     /// A user's permission in a virtual host.
@@ -45,8 +49,14 @@ impl Queues {
     }
 
     /// The policies of a virtual host.
-    pub fn policies<'a>(&'a self, vhost: &str) -> impl Iterator<Item = (&'a Name, &'a Policy)> + use<'a> {
-        self.vhosts.get(vhost).into_iter().flat_map(|vhost| &vhost.policies)
+    pub fn policies<'a>(
+        &'a self,
+        vhost: &str,
+    ) -> impl Iterator<Item = (&'a Name, &'a Policy)> + use<'a> {
+        self.vhosts
+            .get(vhost)
+            .into_iter()
+            .flat_map(|vhost| &vhost.policies)
     }
 
     /// One policy.
@@ -55,9 +65,16 @@ impl Queues {
     }
 
     /// The exchanges of a virtual host, with the built-in ones.
-    pub fn exchanges<'a>(&'a self, vhost: &str) -> impl Iterator<Item = ExchangeView<'a>> + use<'a> {
-        let all =
-            |vhost: &'a Vhost| vhost.exchanges.iter().map(move |named| self.exchange_view(vhost, named));
+    pub fn exchanges<'a>(
+        &'a self,
+        vhost: &str,
+    ) -> impl Iterator<Item = ExchangeView<'a>> + use<'a> {
+        let all = |vhost: &'a Vhost| {
+            vhost
+                .exchanges
+                .iter()
+                .map(move |named| self.exchange_view(vhost, named))
+        };
         self.vhosts.get(vhost).map(all).into_iter().flatten()
     }
 
@@ -68,9 +85,18 @@ impl Queues {
     }
 
     /// The bindings of a virtual host with their sources, without the implicit ones of the default exchange.
-    pub fn bindings<'a>(&'a self, vhost: &str) -> impl Iterator<Item = (&'a Name, &'a Binding)> + use<'a> {
-        let exchanges = self.vhosts.get(vhost).into_iter().flat_map(|vhost| &vhost.exchanges);
-        exchanges.flat_map(|(name, exchange)| exchange.bindings.iter().map(move |binding| (name, binding)))
+    pub fn bindings<'a>(
+        &'a self,
+        vhost: &str,
+    ) -> impl Iterator<Item = (&'a Name, &'a Binding)> + use<'a> {
+        let exchanges = self
+            .vhosts
+            .get(vhost)
+            .into_iter()
+            .flat_map(|vhost| &vhost.exchanges);
+        exchanges.flat_map(|(name, exchange)| {
+            exchange.bindings.iter().map(move |binding| (name, binding))
+        })
     }
 
     /// The bindings of one source.
@@ -79,8 +105,13 @@ impl Queues {
         vhost: &str,
         source: &str,
     ) -> impl Iterator<Item = &'a Binding> + use<'a> {
-        let exchange = self.vhosts.get(vhost).and_then(|vhost| vhost.exchanges.get(source));
-        exchange.into_iter().flat_map(|exchange| exchange.bindings.iter())
+        let exchange = self
+            .vhosts
+            .get(vhost)
+            .and_then(|vhost| vhost.exchanges.get(source));
+        exchange
+            .into_iter()
+            .flat_map(|exchange| exchange.bindings.iter())
     }
 
     /// The bindings to one destination, with their sources.
@@ -89,13 +120,20 @@ impl Queues {
         vhost: &str,
         destination: &Destination,
     ) -> impl Iterator<Item = (&'a Name, &'a Binding)> + use<'a> {
-        let bindings = self.vhosts.get(vhost).and_then(|vhost| vhost.bound_to.get(destination));
-        bindings.into_iter().flatten().map(|(source, binding)| (source, binding))
+        let bindings = self
+            .vhosts
+            .get(vhost)
+            .and_then(|vhost| vhost.bound_to.get(destination));
+        bindings
+            .into_iter()
+            .flatten()
+            .map(|(source, binding)| (source, binding))
     }
 
     /// The queues of a virtual host. In `/` also the Kafka topics, with `is_declared: false`.
     pub fn queues<'a>(&'a self, vhost: &str) -> impl Iterator<Item = QueueView<'a>> + use<'a> {
-        self.listed_queues(vhost).map(|queue| self.queue_view(queue))
+        self.listed_queues(vhost)
+            .map(|queue| self.queue_view(queue))
     }
 
     /// One queue.
@@ -128,8 +166,12 @@ impl Queues {
     }
 
     /// The consumers in a virtual host, without those of direct replies.
-    pub fn consumers<'a>(&'a self, vhost: &str) -> impl Iterator<Item = ConsumerView<'a>> + use<'a> {
-        self.listed_queues(vhost).flat_map(|queue| self.consumer_views(queue))
+    pub fn consumers<'a>(
+        &'a self,
+        vhost: &str,
+    ) -> impl Iterator<Item = ConsumerView<'a>> + use<'a> {
+        self.listed_queues(vhost)
+            .flat_map(|queue| self.consumer_views(queue))
     }
 
     /// The consumers of one queue, oldest first.
@@ -138,27 +180,38 @@ impl Queues {
         vhost: &str,
         queue: &str,
     ) -> impl Iterator<Item = ConsumerView<'a>> + use<'a> {
-        self.lookup(vhost, queue).into_iter().flat_map(|queue| self.consumer_views(queue))
+        self.lookup(vhost, queue)
+            .into_iter()
+            .flat_map(|queue| self.consumer_views(queue))
     }
 
     /// The number of message groups that a consumer owns.
     pub fn groups_of(&self, consumer: ConsumerId) -> usize {
-        let queue = self.consumers.get(&consumer).and_then(|consumer| self.queues.get(&consumer.queue));
+        let queue = self
+            .consumers
+            .get(&consumer)
+            .and_then(|consumer| self.queues.get(&consumer.queue));
         queue.map_or(0, |queue| queue.selection.groups.count(consumer))
     }
 
     /// What a consumer has not acknowledged, oldest first. Nothing for a stream.
     pub fn held_messages(&self, consumer: ConsumerId) -> impl Iterator<Item = MessageView<'_>> {
-        let session = self.consumers.get(&consumer).and_then(|consumer| self.sessions.get(&consumer.session));
+        let session = self
+            .consumers
+            .get(&consumer)
+            .and_then(|consumer| self.sessions.get(&consumer.session));
         let held = session.into_iter().flat_map(|session| session.held.iter());
-        held.filter(move |held| held.consumer == Some(consumer) && held.needs_ack).filter_map(|held| {
-            Some(self.message_view(self.queues.get(&held.queue)?.held.get(held.message.0)?))
-        })
+        held.filter(move |held| held.consumer == Some(consumer) && held.needs_ack)
+            .filter_map(|held| {
+                Some(self.message_view(self.queues.get(&held.queue)?.held.get(held.message.0)?))
+            })
     }
 
     /// All connections, also those with `protocol: None`.
     pub fn connections(&self) -> impl Iterator<Item = ConnectionView<'_>> {
-        self.connections.iter().map(|(id, connection)| self.connection_view(*id, connection))
+        self.connections
+            .iter()
+            .map(|(id, connection)| self.connection_view(*id, connection))
     }
 
     /// One connection.
@@ -168,13 +221,15 @@ impl Queues {
 
     /// The sessions of a connection.
     pub fn sessions(&self, connection: ConnectionId) -> impl Iterator<Item = SessionView> {
-        self.sessions.range(sessions_of(connection)).map(|(id, session)| SessionView {
-            id: *id,
-            consumers: session.consumers.len() as u32,
-            unacked: session.held.len() as u64,
-            unconfirmed: session.unconfirmed,
-            prefetch: session.prefetch,
-        })
+        self.sessions
+            .range(sessions_of(connection))
+            .map(|(id, session)| SessionView {
+                id: *id,
+                consumers: session.consumers.len() as u32,
+                unacked: session.held.len() as u64,
+                unconfirmed: session.unconfirmed,
+                prefetch: session.prefetch,
+            })
     }
 
     /// The numbers of all virtual hosts together.
@@ -183,7 +238,11 @@ impl Queues {
     }
 
     fn listed_queues<'a>(&'a self, vhost: &str) -> impl Iterator<Item = &'a Queue> + use<'a> {
-        let ids = self.vhosts.get(vhost).into_iter().flat_map(|vhost| vhost.queues.values());
+        let ids = self
+            .vhosts
+            .get(vhost)
+            .into_iter()
+            .flat_map(|vhost| vhost.queues.values());
         ids.filter_map(|id| self.queues.get(id))
             .map(|queue| &**queue)
             .filter(|queue| queue.role != Role::Reply)
@@ -198,7 +257,10 @@ impl Queues {
         ExchangeView {
             name,
             spec: &exchange.spec,
-            policy: exchange.policy.as_ref().and_then(|name| vhost.policies.get_key_value(name)),
+            policy: exchange
+                .policy
+                .as_ref()
+                .and_then(|name| vhost.policies.get_key_value(name)),
             delayed: delayed.map_or(0, |queue| queue.ready.len() + queue.leaving.len() as u64),
         }
     }
@@ -247,8 +309,17 @@ impl Queues {
         })
     }
 
-    fn connection_view<'a>(&self, id: ConnectionId, connection: &'a Connection) -> ConnectionView<'a> {
+    fn connection_view<'a>(
+        &self,
+        id: ConnectionId,
+        connection: &'a Connection,
+    ) -> ConnectionView<'a> {
         let sessions = self.sessions.range(sessions_of(id)).count() as u32;
-        ConnectionView { id, client: &connection.client, connected_at: connection.connected_at, sessions }
+        ConnectionView {
+            id,
+            client: &connection.client,
+            connected_at: connection.connected_at,
+            sessions,
+        }
     }
 }

@@ -54,14 +54,29 @@ fn add_binary(hash: u32, bytes: &[u8]) -> u32 {
         return seed;
     }
     let word = |bytes: &[u8], at: usize| {
-        bytes.iter().skip(at).take(4).rfold(0, |word: u32, byte| word << 8 | u32::from(*byte))
+        bytes
+            .iter()
+            .skip(at)
+            .take(4)
+            .rfold(0, |word: u32, byte| word << 8 | u32::from(*byte))
     };
-    let add = |state: [u32; 3], words: [u32; 3]| mix([0, 1, 2].map(|at| state[at].wrapping_add(words[at])));
+    let add = |state: [u32; 3], words: [u32; 3]| {
+        mix([0, 1, 2].map(|at| state[at].wrapping_add(words[at])))
+    };
     let (blocks, rest) = bytes.as_chunks::<12>();
-    let state = blocks.iter().fold([GOLDEN_RATIO, GOLDEN_RATIO, seed], |state, block| {
-        add(state, [0, 4, 8].map(|at| word(block, at)))
-    });
-    add(state, [word(rest, 0), word(rest, 4), (word(rest, 8) << 8).wrapping_add(bytes.len() as u32)])[2]
+    let state = blocks
+        .iter()
+        .fold([GOLDEN_RATIO, GOLDEN_RATIO, seed], |state, block| {
+            add(state, [0, 4, 8].map(|at| word(block, at)))
+        });
+    add(
+        state,
+        [
+            word(rest, 0),
+            word(rest, 4),
+            (word(rest, 8) << 8).wrapping_add(bytes.len() as u32),
+        ],
+    )[2]
 }
 
 fn mix([mut a, mut b, mut c]: [u32; 3]) -> [u32; 3] {
@@ -114,13 +129,18 @@ mod tests {
         let text = b"the quick brown fox jumps \xff\x80";
         assert_eq!(
             [0, 1, 5, 11, 12, 13, 24, 28].map(|length| hash_binary(&text[..length])),
-            [13708901, 71476248, 52777890, 76888755, 119918201, 46724353, 100124278, 106023106]
+            [
+                13708901, 71476248, 52777890, 76888755, 119918201, 46724353, 100124278, 106023106
+            ]
         );
         assert_eq!(
             [1, 2].map(|count| hash_list([&b"a"[..], b""].into_iter().take(count))),
             [53691870, 8559055]
         );
-        assert_eq!([0.0, 1.5, -2e40].map(hash_float), [20875736, 10380315, 80001596]);
+        assert_eq!(
+            [0.0, 1.5, -2e40].map(hash_float),
+            [20875736, 10380315, 80001596]
+        );
         let keys = [0, 1, 42, 99_999_999, -7_i64 as u64];
         assert_eq!(keys.map(|key| bucket(key, 10)), [4, 3, 6, 9, 1]);
         assert_eq!(

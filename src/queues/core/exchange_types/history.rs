@@ -24,7 +24,11 @@ pub(crate) struct History {
 
 impl History {
     pub fn new(length: usize) -> Self {
-        Self { length, messages: VecDeque::new(), bytes: 0 }
+        Self {
+            length,
+            messages: VecDeque::new(),
+            bytes: 0,
+        }
     }
 
     /// Adds a message, and forgets the oldest beyond the length or `bytes_max`. False if `bytes_max` has cost one.

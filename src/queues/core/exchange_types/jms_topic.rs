@@ -20,7 +20,10 @@ pub(crate) struct TopicSelector {
 impl TopicSelector {
     pub fn matches(&self, message: &Message) -> bool {
         let field = |name: &str| {
-            let value = self.headers.get(name).and_then(|header| message.header(header));
+            let value = self
+                .headers
+                .get(name)
+                .and_then(|header| message.header(header));
             value.map_or(Operand::Null, operand)
         };
         self.selector.matches(&field, &mut 0)
@@ -29,8 +32,10 @@ impl TopicSelector {
 
 /// Reads the selector in a binding's arguments. The error says what is wrong with it.
 pub(crate) fn parse(arguments: &Table) -> Result<TopicSelector, String> {
-    let text =
-        arguments.get(ARGUMENT).and_then(Value::as_str).ok_or(format!("'{ARGUMENT}' must be a string"))?;
+    let text = arguments
+        .get(ARGUMENT)
+        .and_then(Value::as_str)
+        .ok_or(format!("'{ARGUMENT}' must be a string"))?;
     if text.len() > BYTES_MAX {
         return Err(format!("a selector has at most {BYTES_MAX} bytes"));
     }
@@ -38,7 +43,10 @@ pub(crate) fn parse(arguments: &Table) -> Result<TopicSelector, String> {
     let term = Term::read(&mut rest, 0).filter(|_| rest.trim() == ".");
     let source = term.and_then(|term| term.translate(&mut headers));
     let selector = source.and_then(|source| Selector::parse(&source).ok()?);
-    Ok(TopicSelector { selector: selector.ok_or(format!("'{ARGUMENT}' is no compiled selector"))?, headers })
+    Ok(TopicSelector {
+        selector: selector.ok_or(format!("'{ARGUMENT}' is no compiled selector"))?,
+        headers,
+    })
 }
 
 enum Term {
@@ -51,7 +59,10 @@ enum Term {
 
 /// Skips white space and this token, if it comes next.
 fn take(rest: &mut &str, token: &str) -> bool {
-    rest.trim_start().strip_prefix(token).map(|after| *rest = after).is_some()
+    rest.trim_start()
+        .strip_prefix(token)
+        .map(|after| *rest = after)
+        .is_some()
 }
 
 /// Reads up to the closing quote.
@@ -90,7 +101,11 @@ impl Term {
         } else if take(rest, "'") {
             quoted(rest, '\'').map(Self::Word)
         } else if take(rest, "<<") {
-            let text = if take(rest, "\"") { quoted(rest, '"')? } else { String::new() };
+            let text = if take(rest, "\"") {
+                quoted(rest, '"')?
+            } else {
+                String::new()
+            };
             take(rest, "/utf8");
             take(rest, ">>").then_some(Self::Binary(text))
         } else {
@@ -111,7 +126,8 @@ impl Term {
             }
             Self::Binary(text) => return Some(format!("'{}'", text.replace('\'', "''"))),
             Self::List(items) => {
-                let items: Option<Vec<_>> = items.iter().map(|item| item.translate(headers)).collect();
+                let items: Option<Vec<_>> =
+                    items.iter().map(|item| item.translate(headers)).collect();
                 return Some(format!("({})", items?.join(",")));
             }
             Self::Tuple(items) => match items.split_first()? {
@@ -125,10 +141,15 @@ impl Term {
                 headers.insert(name.clone(), header.clone());
                 return Some(name);
             }
-            ("like" | "not_like", [_, _, Self::Word(escape)]) if escape == "no_escape" => &operands[..2],
+            ("like" | "not_like", [_, _, Self::Word(escape)]) if escape == "no_escape" => {
+                &operands[..2]
+            }
             _ => operands,
         };
-        let operands: Vec<_> = operands.iter().map(|it| it.translate(headers)).collect::<Option<_>>()?;
+        let operands: Vec<_> = operands
+            .iter()
+            .map(|it| it.translate(headers))
+            .collect::<Option<_>>()?;
         let keyword = operator.replace('_', " ");
         Some(match (operator, &operands[..]) {
             ("not" | "-" | "+", [only]) => format!("({operator} {only})"),
@@ -142,8 +163,8 @@ impl Term {
                 format!("({value} {keyword} {like} escape {escape})")
             }
             (
-                "and" | "or" | "=" | "<>" | "<" | "<=" | ">" | ">=" | "+" | "-" | "*" | "/" | "in" | "not_in"
-                | "like" | "not_like" | "between" | "not_between",
+                "and" | "or" | "=" | "<>" | "<" | "<=" | ">" | ">=" | "+" | "-" | "*" | "/" | "in"
+                | "not_in" | "like" | "not_like" | "between" | "not_between",
                 [left, right],
             ) => format!("({left} {keyword} {right})"),
             _ => return None,

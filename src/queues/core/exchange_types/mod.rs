@@ -12,15 +12,36 @@ pub(crate) use router::Router;
 
 /// The name and the description of each exchange type.
 pub const EXCHANGE_TYPES: [(&str, &str); 11] = [
-    ("direct", "Routes to the bindings whose key equals the routing key"),
+    (
+        "direct",
+        "Routes to the bindings whose key equals the routing key",
+    ),
     ("fanout", "Routes to all bindings"),
-    ("headers", "Routes to the bindings whose arguments match the headers"),
-    ("topic", "Routes to the bindings whose pattern matches the routing key"),
-    ("x-consistent-hash", "Routes each key to one binding, by a weighted consistent hash"),
+    (
+        "headers",
+        "Routes to the bindings whose arguments match the headers",
+    ),
+    (
+        "topic",
+        "Routes to the bindings whose pattern matches the routing key",
+    ),
+    (
+        "x-consistent-hash",
+        "Routes each key to one binding, by a weighted consistent hash",
+    ),
     ("x-delayed-message", "Holds a message back for its x-delay"),
-    ("x-jms-topic", "Routes to the bindings whose JMS selector matches the headers"),
+    (
+        "x-jms-topic",
+        "Routes to the bindings whose JMS selector matches the headers",
+    ),
     ("x-local-random", "Routes to one random classic queue"),
-    ("x-modulus-hash", "Routes each key to one binding, by its hash modulo the number of bindings"),
+    (
+        "x-modulus-hash",
+        "Routes each key to one binding, by its hash modulo the number of bindings",
+    ),
     ("x-random", "Routes to one random binding"),
-    ("x-recent-history", "Routes to all bindings, and gives a new binding the latest messages"),
+    (
+        "x-recent-history",
+        "Routes to all bindings, and gives a new binding the latest messages",
+    ),
 ];

@@ -33,7 +33,11 @@ pub(crate) enum Hashed {
 pub(crate) enum Router {
     ConsistentHash(Hashed, Slots),
     ModulusHash(Slots),
-    Random { is_local: bool, rng: SharedRng, slots: Slots },
+    Random {
+        is_local: bool,
+        rng: SharedRng,
+        slots: Slots,
+    },
     RecentHistory(History),
     JmsTopic(BTreeMap<Binding, TopicSelector>),
 }
@@ -61,7 +65,11 @@ fn refuse<T>(text: impl Into<String>) -> Result<T, Error> {
 impl Router {
     /// `None` if this is no type of a plugin.
     pub fn new(kind: &str, arguments: &Table) -> Result<Option<Self>, Error> {
-        let random = |is_local| Self::Random { is_local, rng: SharedRng::default(), slots: Slots::default() };
+        let random = |is_local| Self::Random {
+            is_local,
+            rng: SharedRng::default(),
+            slots: Slots::default(),
+        };
         Ok(Some(match kind {
             "x-consistent-hash" => Self::ConsistentHash(Hashed::of(arguments)?, Slots::weighted()),
             "x-modulus-hash" => Self::ModulusHash(Slots::default()),
@@ -90,7 +98,12 @@ impl Router {
     }
 
     /// Refuses a binding that this type can't have. `queue` is the type of the destination, if that is a queue.
-    pub fn check(&self, source: &str, binding: &Binding, queue: Option<QueueType>) -> Result<(), Error> {
+    pub fn check(
+        &self,
+        source: &str,
+        binding: &Binding,
+        queue: Option<QueueType>,
+    ) -> Result<(), Error> {
         let key = String::from_utf8_lossy(&binding.key);
         match self {
             Self::ConsistentHash(..) => match weight(binding) {
@@ -123,16 +136,23 @@ impl Router {
 
     /// A binding's place on the hash ring, which is stored with it. `None` for the other types.
     pub fn rank(&self, binding: &Binding) -> Option<u64> {
-        if let Self::ConsistentHash(_, slots) = self { Some(slots.rank(binding)) } else { None }
+        if let Self::ConsistentHash(_, slots) = self {
+            Some(slots.rank(binding))
+        } else {
+            None
+        }
     }
 
     pub fn insert(&mut self, binding: &Binding, rank: Option<u64>) {
         match self {
-            Self::ConsistentHash(_, slots) | Self::ModulusHash(slots) | Self::Random { slots, .. } => {
+            Self::ConsistentHash(_, slots)
+            | Self::ModulusHash(slots)
+            | Self::Random { slots, .. } => {
                 slots.insert(binding.clone(), rank.unwrap_or(0));
             }
             Self::JmsTopic(selectors) => {
-                selectors.extend(jms_topic::parse(&binding.arguments).map(|it| (binding.clone(), it)));
+                selectors
+                    .extend(jms_topic::parse(&binding.arguments).map(|it| (binding.clone(), it)));
             }
             Self::RecentHistory(_) => {}
         }
@@ -140,7 +160,9 @@ impl Router {
 
     pub fn remove(&mut self, binding: &Binding) {
         match self {
-            Self::ConsistentHash(_, slots) | Self::ModulusHash(slots) | Self::Random { slots, .. } => {
+            Self::ConsistentHash(_, slots)
+            | Self::ModulusHash(slots)
+            | Self::Random { slots, .. } => {
                 slots.remove(binding);
             }
             Self::JmsTopic(selectors) => drop(selectors.remove(binding)),
@@ -160,12 +182,20 @@ impl Router {
             Self::ConsistentHash(hashed, slots) => {
                 slots.pick(|count| erlang::bucket(hashed.key(message), count))
             }
-            Self::ModulusHash(slots) => slots.pick(|count| u64::from(erlang::hash_list(keys)) % count),
+            Self::ModulusHash(slots) => {
+                slots.pick(|count| u64::from(erlang::hash_list(keys)) % count)
+            }
             Self::Random { rng, slots, .. } => slots.pick(|count| rng.below(count)),
-            Self::RecentHistory(_) => return bindings.map(|binding| &binding.destination).for_each(found),
+            Self::RecentHistory(_) => {
+                return bindings.map(|binding| &binding.destination).for_each(found);
+            }
             Self::JmsTopic(selectors) => {
-                let matching = selectors.iter().filter(|(_, selector)| selector.matches(message));
-                return matching.map(|(binding, _)| &binding.destination).for_each(found);
+                let matching = selectors
+                    .iter()
+                    .filter(|(_, selector)| selector.matches(message));
+                return matching
+                    .map(|(binding, _)| &binding.destination)
+                    .for_each(found);
             }
         };
         picked.into_iter().for_each(found);
@@ -184,7 +214,10 @@ impl Hashed {
             (None, None) => Ok(Self::RoutingKey),
             (Some(_), Some(_)) => refuse("hash-header and hash-property are mutually exclusive"),
             (Some(Value::Text(name)), None) => Ok(Self::Header(name.clone())),
-            (Some(other), None) => refuse(format!("hash-header must be a string, not {}", other.type_name())),
+            (Some(other), None) => refuse(format!(
+                "hash-header must be a string, not {}",
+                other.type_name()
+            )),
             (None, Some(property)) => match property.as_str() {
                 Some("correlation_id") => Ok(Self::CorrelationId),
                 Some("message_id") => Ok(Self::MessageId),
@@ -199,11 +232,14 @@ impl Hashed {
         let properties = &message.properties;
         let hash = match self {
             Self::RoutingKey => Some(erlang::hash_binary(&message.routing_key)),
-            Self::CorrelationId => properties.correlation_id.as_deref().map(erlang::hash_binary),
+            Self::CorrelationId => properties
+                .correlation_id
+                .as_deref()
+                .map(erlang::hash_binary),
             Self::MessageId => properties.message_id.as_deref().map(erlang::hash_binary),
-            Self::Timestamp => {
-                properties.timestamp.map(|time| erlang::hash_binary(time.to_string().as_bytes()))
-            }
+            Self::Timestamp => properties
+                .timestamp
+                .map(|time| erlang::hash_binary(time.to_string().as_bytes())),
             Self::Header(name) => match message.header(name) {
                 None | Some(Value::Void) => None,
                 Some(Value::Text(bytes) | Value::Binary(bytes)) => Some(erlang::hash_binary(bytes)),
@@ -225,12 +261,16 @@ impl Hashed {
 }
 
 fn history_length(arguments: &Table) -> Result<usize, Error> {
-    let Some(value) = arguments.get(HISTORY_LENGTH) else { return Ok(DEFAULT_HISTORY_LENGTH) };
+    let Some(value) = arguments.get(HISTORY_LENGTH) else {
+        return Ok(DEFAULT_HISTORY_LENGTH);
+    };
     match (value.as_integer(), value.as_str()) {
         (Some(length @ 1..), _) => Ok(usize::try_from(length).unwrap_or(usize::MAX)),
         (_, text) => {
             let shown = text.map_or_else(|| value.to_string(), |text| format!("<<\"{text}\">>"));
-            refuse(format!("Invalid argument {shown}, '{HISTORY_LENGTH}' must be a positive integer"))
+            refuse(format!(
+                "Invalid argument {shown}, '{HISTORY_LENGTH}' must be a positive integer"
+            ))
         }
     }
 }

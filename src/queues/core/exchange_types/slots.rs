@@ -26,12 +26,18 @@ pub(crate) fn weight(binding: &Binding) -> Option<i128> {
 
 impl Slots {
     pub fn weighted() -> Self {
-        Self { is_weighted: true, ..Self::default() }
+        Self {
+            is_weighted: true,
+            ..Self::default()
+        }
     }
 
     /// The rank that a binding has, or would get.
     pub fn rank(&self, binding: &Binding) -> u64 {
-        self.bindings.get(binding).copied().unwrap_or(self.last_rank + 1)
+        self.bindings
+            .get(binding)
+            .copied()
+            .unwrap_or(self.last_rank + 1)
     }
 
     pub fn insert(&mut self, binding: Binding, rank: u64) {
@@ -55,7 +61,14 @@ impl Slots {
     fn build(&self) -> Vec<(u64, Destination)> {
         let ordered = self.bindings.iter().map(|(binding, rank)| {
             let is_queue = matches!(binding.destination, Destination::Queue(_));
-            (if self.is_weighted { *rank } else { is_queue.into() }, binding)
+            (
+                if self.is_weighted {
+                    *rank
+                } else {
+                    is_queue.into()
+                },
+                binding,
+            )
         });
         let (mut row, mut seen, mut end) = (Vec::new(), SortedSet::new(), 0);
         for (_, binding) in SortedSet::from_iter(ordered) {

@@ -55,15 +55,22 @@ pub struct Address {
 impl Address {
     /// A name without a scheme has the kind `default`.
     pub fn parse(text: &str, default: AddressKind) -> Self {
-        let qualified =
-            AddressKind::ALL.into_iter().find_map(|kind| Some((kind, text.strip_prefix(kind.scheme())?)));
+        let qualified = AddressKind::ALL
+            .into_iter()
+            .find_map(|kind| Some((kind, text.strip_prefix(kind.scheme())?)));
         let (kind, name) = qualified.unwrap_or((default, text));
-        Self { kind, name: name.into() }
+        Self {
+            kind,
+            name: name.into(),
+        }
     }
 
     /// The parts of a composite destination, which has commas between them.
     pub fn parse_list(text: &str, default: AddressKind) -> Vec<Self> {
-        let parts = text.split(',').map(str::trim_ascii).filter(|part| !part.is_empty());
+        let parts = text
+            .split(',')
+            .map(str::trim_ascii)
+            .filter(|part| !part.is_empty());
         parts.map(|part| Self::parse(part, default)).collect()
     }
 
@@ -74,7 +81,11 @@ impl Address {
 
     /// Where a message was sent to.
     pub fn of(message: &Message) -> Self {
-        let default = if message.exchange.is_empty() { AddressKind::Queue } else { AddressKind::Topic };
+        let default = if message.exchange.is_empty() {
+            AddressKind::Queue
+        } else {
+            AddressKind::Topic
+        };
         Self::parse(&String::from_utf8_lossy(&message.routing_key), default)
     }
 
@@ -82,7 +93,10 @@ impl Address {
     pub fn in_queue(queue: &str, message: &Message) -> Self {
         match Self::of_queue(queue) {
             Some(queue) => queue,
-            None => Self::parse(&String::from_utf8_lossy(&message.routing_key), AddressKind::Topic),
+            None => Self::parse(
+                &String::from_utf8_lossy(&message.routing_key),
+                AddressKind::Topic,
+            ),
         }
     }
 
@@ -96,14 +110,23 @@ impl Address {
 
     /// The routing key of its messages, which for a queue is also that queue's name.
     pub fn key(&self) -> Name {
-        if self.kind.is_temporary() { self.to_string().into() } else { self.name.clone() }
+        if self.kind.is_temporary() {
+            self.to_string().into()
+        } else {
+            self.name.clone()
+        }
     }
 
     /// The exchange of its messages.
     pub fn exchange(&self) -> Name {
         match self.kind {
             AddressKind::Queue | AddressKind::TempQueue => "".into(),
-            AddressKind::Topic => if self.is_advisory() { ADVISORIES } else { TOPIC_EXCHANGE }.into(),
+            AddressKind::Topic => if self.is_advisory() {
+                ADVISORIES
+            } else {
+                TOPIC_EXCHANGE
+            }
+            .into(),
             AddressKind::TempTopic => self.key(),
         }
     }
@@ -120,14 +143,20 @@ impl Address {
     /// True for a topic on which the server reports.
     pub fn is_advisory(&self) -> bool {
         self.kind == AddressKind::Topic
-            && self.name.strip_prefix(ADVISORIES).is_some_and(|rest| rest.starts_with('.'))
+            && self
+                .name
+                .strip_prefix(ADVISORIES)
+                .is_some_and(|rest| rest.starts_with('.'))
     }
 
     /// The topic that is copied to this queue, if its name is `Consumer.NAME.VirtualTopic.…`.
     pub fn virtual_topic(&self) -> Option<Self> {
         let (_, topic) = self.name.strip_prefix("Consumer.")?.split_once('.')?;
         let is_virtual = self.kind == AddressKind::Queue && topic.starts_with("VirtualTopic.");
-        is_virtual.then(|| Self { kind: AddressKind::Topic, name: topic.into() })
+        is_virtual.then(|| Self {
+            kind: AddressKind::Topic,
+            name: topic.into(),
+        })
     }
 
     /// True if it has a wildcard.
@@ -142,7 +171,10 @@ impl Address {
             if wanted == ">" {
                 return self.kind == other.kind;
             }
-            if !steps.next().is_some_and(|step| wanted == "*" || wanted == step) {
+            if !steps
+                .next()
+                .is_some_and(|step| wanted == "*" || wanted == step)
+            {
                 return false;
             }
         }

@@ -15,7 +15,10 @@ pub struct SelectorBudget {
 impl SelectorBudget {
     /// Adds a difference of `Queues::filter_steps`.
     pub fn charge(&mut self, now: Instant, steps: u64) {
-        *self = Self { at: now, steps: steps + if now == self.at { self.steps } else { 0 } };
+        *self = Self {
+            at: now,
+            steps: steps + if now == self.at { self.steps } else { 0 },
+        };
     }
 
     /// True if the connection is not to be read before `renewed_at`.

@@ -14,7 +14,10 @@ impl Cron {
     pub fn parse(text: &str) -> Option<Self> {
         let mut fields = text.split_ascii_whitespace();
         let mut sets = [0; 5];
-        for (set, (least, most)) in sets.iter_mut().zip([(0, 59), (0, 23), (1, 31), (1, 12), (0, 6)]) {
+        for (set, (least, most)) in
+            sets.iter_mut()
+                .zip([(0, 59), (0, 23), (1, 31), (1, 12), (0, 6)])
+        {
             for part in fields.next()?.split(',') {
                 *set |= values(part, least, most)?;
             }
@@ -26,10 +29,12 @@ impl Cron {
     pub fn next(&self, now: Instant) -> Option<Instant> {
         let has = |field: usize, value: u64| self.0[field] >> value & 1 != 0;
         let first = now.0 / 60_000 + 1;
-        let days = (first / MINUTES_PER_DAY..).take(SEARCHED_DAYS as usize).filter(|day| {
-            let (month, date) = month_and_date(*day);
-            has(2, date) && has(3, month) && has(4, (day + 4) % 7)
-        });
+        let days = (first / MINUTES_PER_DAY..)
+            .take(SEARCHED_DAYS as usize)
+            .filter(|day| {
+                let (month, date) = month_and_date(*day);
+                has(2, date) && has(3, month) && has(4, (day + 4) % 7)
+            });
         let mut minutes =
             days.flat_map(|day| (day * MINUTES_PER_DAY).max(first)..(day + 1) * MINUTES_PER_DAY);
         minutes
@@ -48,8 +53,13 @@ fn values(part: &str, least: u64, most: u64) -> Option<u64> {
             (from.parse().ok()?, to.parse().ok()?)
         }
     };
-    let step = step.parse().ok().filter(|step| *step > 0 && least <= from && to <= most)?;
-    let set = (from..=to).filter(|value| value.is_multiple_of(step)).fold(0, |set, value| set | 1 << value);
+    let step = step
+        .parse()
+        .ok()
+        .filter(|step| *step > 0 && least <= from && to <= most)?;
+    let set = (from..=to)
+        .filter(|value| value.is_multiple_of(step))
+        .fold(0, |set, value| set | 1 << value);
     (set != 0).then_some(set)
 }
 
@@ -80,7 +90,11 @@ mod tests {
             ("0 0 29 2 *", Some(1_709_164_800)),
             ("0 0 30 2 *", None),
         ] {
-            assert_eq!(Cron::parse(entry).unwrap().next(now).map(|at| at.0 / 1000), seconds, "{entry}");
+            assert_eq!(
+                Cron::parse(entry).unwrap().next(now).map(|at| at.0 / 1000),
+                seconds,
+                "{entry}"
+            );
         }
         for wrong in [
             "",

@@ -45,18 +45,30 @@ const DEFAULT_PRIORITY: u8 = 4;
 
 /// A header that is a string.
 pub fn text<'a>(message: &'a Message, name: &str) -> Option<&'a Bytes> {
-    if let Value::Text(text) = message.header(name)? { Some(text) } else { None }
+    if let Value::Text(text) = message.header(name)? {
+        Some(text)
+    } else {
+        None
+    }
 }
 
 /// A header that is an integer, or the digits of one.
 pub fn integer(message: &Message, name: &str) -> Option<i64> {
     let value = message.header(name)?;
-    value.as_integer().or_else(|| value.as_str()?.trim_ascii().parse().ok())
+    value
+        .as_integer()
+        .or_else(|| value.as_str()?.trim_ascii().parse().ok())
 }
 
 /// JMSTimestamp; 0 for none.
 pub fn timestamp(message: &Message) -> i64 {
-    let seconds = || Some(i64::try_from(message.properties.timestamp?).ok()?.saturating_mul(1000));
+    let seconds = || {
+        Some(
+            i64::try_from(message.properties.timestamp?)
+                .ok()?
+                .saturating_mul(1000),
+        )
+    };
     integer(message, TIMESTAMP).or_else(seconds).unwrap_or(0)
 }
 
@@ -67,23 +79,41 @@ pub fn expiration(message: &Message) -> i64 {
 
 /// JMSPriority.
 pub fn priority(message: &Message) -> u8 {
-    message.properties.priority.map_or(DEFAULT_PRIORITY, |priority| priority.min(9))
+    message
+        .properties
+        .priority
+        .map_or(DEFAULT_PRIORITY, |priority| priority.min(9))
 }
 
 /// JMSCorrelationID.
 pub fn correlation_id(message: &Message) -> Option<&Bytes> {
-    message.properties.correlation_id.as_ref().or_else(|| text(message, CORRELATION_ID))
+    message
+        .properties
+        .correlation_id
+        .as_ref()
+        .or_else(|| text(message, CORRELATION_ID))
 }
 
 /// JMSType.
 pub fn kind(message: &Message) -> Option<&Bytes> {
-    message.properties.kind.as_ref().or_else(|| text(message, TYPE))
+    message
+        .properties
+        .kind
+        .as_ref()
+        .or_else(|| text(message, TYPE))
 }
 
 /// JMSReplyTo.
 pub fn reply_to(message: &Message) -> Option<Address> {
-    let name = message.properties.reply_to.as_ref().filter(|name| !name.is_empty())?;
-    Some(Address::parse(&String::from_utf8_lossy(name), AddressKind::Queue))
+    let name = message
+        .properties
+        .reply_to
+        .as_ref()
+        .filter(|name| !name.is_empty())?;
+    Some(Address::parse(
+        &String::from_utf8_lossy(name),
+        AddressKind::Queue,
+    ))
 }
 
 /// The JMSMessageID for a number of the server. Its last part stays small, since a client's search for duplicates walks the gaps.
@@ -93,8 +123,9 @@ pub fn message_id(number: u64) -> String {
 
 /// A number for a name: FNV-1a. Entries store it.
 pub fn hash(name: &[u8]) -> u64 {
-    name.iter()
-        .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3))
+    name.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
+        (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3)
+    })
 }
 
 /// `Entry::group` for a group or a schedule of this name.
@@ -109,17 +140,26 @@ pub(crate) fn group(message: &Message) -> u64 {
 }
 
 /// True if the selector matches a message that has come back so often. The work is added to `steps`.
-pub(crate) fn is_selected(selector: &Selector, message: &Message, returns: u32, steps: &mut usize) -> bool {
+pub(crate) fn is_selected(
+    selector: &Selector,
+    message: &Message,
+    returns: u32,
+    steps: &mut usize,
+) -> bool {
     selector.matches(&|name| field(message, returns, name), steps)
 }
 
 fn field<'a>(message: &'a Message, returns: u32, name: &str) -> Operand<'a> {
     let string = |bytes: Option<&'a Bytes>| {
-        bytes.map_or(Operand::Null, |it| Operand::Text(String::from_utf8_lossy(it)))
+        bytes.map_or(Operand::Null, |it| {
+            Operand::Text(String::from_utf8_lossy(it))
+        })
     };
     let address = |address: Address| Operand::Text(address.to_string().into());
     match name {
-        "JMSDeliveryMode" if message.properties.is_persistent() => Operand::Text("PERSISTENT".into()),
+        "JMSDeliveryMode" if message.properties.is_persistent() => {
+            Operand::Text("PERSISTENT".into())
+        }
         "JMSDeliveryMode" => Operand::Text("NON_PERSISTENT".into()),
         "JMSPriority" => Operand::Int(priority(message).into()),
         "JMSMessageID" => string(message.properties.message_id.as_ref()),

@@ -93,27 +93,43 @@ pub(crate) struct Filter {
 impl Filter {
     /// `None` if the arguments let all in.
     pub fn of(arguments: &Table) -> Result<Option<Box<Self>>, Error> {
-        let selector = parse_selector(arguments.get(SELECTOR).and_then(Value::as_str).unwrap_or(""))?;
+        let selector = parse_selector(
+            arguments
+                .get(SELECTOR)
+                .and_then(Value::as_str)
+                .unwrap_or(""),
+        )?;
         let no_local = arguments.get(NO_LOCAL).cloned();
-        Ok((selector.is_some() || no_local.is_some()).then(|| Box::new(Self { selector, no_local })))
+        Ok((selector.is_some() || no_local.is_some())
+            .then(|| Box::new(Self { selector, no_local })))
     }
 
     /// `sender`: the properties of the publisher's connection. The work is added to `steps`.
     pub fn admits(&self, message: &Message, sender: Option<&Table>, steps: &mut usize) -> bool {
-        let is_local =
-            self.no_local.is_some() && sender.and_then(|it| it.get(CLIENT_ID)) == self.no_local.as_ref();
-        !is_local && self.selector.as_ref().is_none_or(|it| fields::is_selected(it, message, 0, steps))
+        let is_local = self.no_local.is_some()
+            && sender.and_then(|it| it.get(CLIENT_ID)) == self.no_local.as_ref();
+        !is_local
+            && self
+                .selector
+                .as_ref()
+                .is_none_or(|it| fields::is_selected(it, message, 0, steps))
     }
 }
 
 /// Parses a selector. `None` for a blank one.
 pub fn parse_selector(text: &str) -> Result<Option<Selector>, Error> {
-    Selector::parse(text)
-        .map_err(|why| ErrorKind::PreconditionFailed.because(format!("Invalid selector: {}", why.0)))
+    Selector::parse(text).map_err(|why| {
+        ErrorKind::PreconditionFailed.because(format!("Invalid selector: {}", why.0))
+    })
 }
 
 /// Returns deliveries to their queues without counting them as delivered. `were_sent` is only for the events.
-pub fn give_back(queues: &mut Queues, session: SessionId, deliveries: &[DeliveryId], were_sent: bool) {
+pub fn give_back(
+    queues: &mut Queues,
+    session: SessionId,
+    deliveries: &[DeliveryId],
+    were_sent: bool,
+) {
     queues.return_unseen(session, deliveries, were_sent);
 }
 

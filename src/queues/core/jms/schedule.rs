@@ -52,11 +52,17 @@ impl Schedule {
             Ok(ms) => Ok(Duration::from_millis(ms)),
             Err(_) => Err(refusal(format!("{name} must not be negative"))),
         };
-        let cron = message.header(CRON).map(Value::to_string).filter(|text| !text.is_empty()).map(|text| {
-            Cron::parse(&text).ok_or_else(|| {
-                refusal(format!("{CRON} is no cron entry of five fields (0-59 0-23 1-31 1-12 0-6): '{text}'"))
-            })
-        });
+        let cron = message
+            .header(CRON)
+            .map(Value::to_string)
+            .filter(|text| !text.is_empty())
+            .map(|text| {
+                Cron::parse(&text).ok_or_else(|| {
+                    refusal(format!(
+                        "{CRON} is no cron entry of five fields (0-59 0-23 1-31 1-12 0-6): '{text}'"
+                    ))
+                })
+            });
         let schedule = Self {
             delay: time(DELAY)?,
             period: time(PERIOD)?,
@@ -67,30 +73,49 @@ impl Schedule {
             return Err(refusal("The scheduled repeat value is too large".into()));
         }
         if schedule.repeat < 0 && (schedule.period.is_zero() || schedule.cron.is_some()) {
-            return Err(refusal(format!("a negative {REPEAT} needs {PERIOD}, and no {CRON}")));
+            return Err(refusal(format!(
+                "a negative {REPEAT} needs {PERIOD}, and no {CRON}"
+            )));
         }
         Ok(schedule)
     }
 
     fn first(&self, now: Instant) -> Option<Instant> {
-        self.cron.map_or(Some(now + self.wait()), |cron| cron.next(now))
+        self.cron
+            .map_or(Some(now + self.wait()), |cron| cron.next(now))
     }
 
     /// From the send, or from each time of the cron entry, to the first delivery.
     fn wait(&self) -> Duration {
-        if self.delay.is_zero() { self.period } else { self.delay }
+        if self.delay.is_zero() {
+            self.period
+        } else {
+            self.delay
+        }
     }
 
     /// The message that waits.
     pub fn job(&self, now: Instant, mut message: Message, id: &str) -> Message {
-        message.properties.headers.get_or_insert_default().set(JOB_ID, Value::text(id));
+        message
+            .properties
+            .headers
+            .get_or_insert_default()
+            .set(JOB_ID, Value::text(id));
         due_at(message, self.first(now).unwrap_or(now))
     }
 
     /// `id` gives a message id that is new. The clients' clock is `ahead` behind `now`.
-    pub fn fire(now: Instant, ahead: Duration, job: &Message, id: impl FnOnce() -> String) -> Firing {
+    pub fn fire(
+        now: Instant,
+        ahead: Duration,
+        job: &Message,
+        id: impl FnOnce() -> String,
+    ) -> Firing {
         let Ok(schedule) = Self::of(job) else {
-            return Firing { delivery: Some(job.clone()), jobs: Vec::new() };
+            return Firing {
+                delivery: Some(job.clone()),
+                jobs: Vec::new(),
+            };
         };
         let next_time = schedule.cron.and_then(|cron| cron.next(now));
         let mut jobs = Vec::from_iter(next_time.map(|at| due_at(job.clone(), at)));
@@ -99,7 +124,10 @@ impl Schedule {
         if schedule.cron.is_some() && (schedule.repeat != 0 || !schedule.delay.is_zero()) {
             headers.set(CRON, Value::text(""));
             jobs.push(due_at(copy, now + schedule.wait()));
-            return Firing { delivery: None, jobs };
+            return Firing {
+                delivery: None,
+                jobs,
+            };
         }
         if schedule.repeat != 0 {
             headers.set(REPEAT, Value::I32((schedule.repeat - 1).max(-1) as i32));
@@ -119,14 +147,23 @@ impl Schedule {
         if sent_at > 0 && expiration > sent_at {
             let stamp = (now - ahead).as_timestamp();
             headers.set(TIMESTAMP, Value::I64(stamp));
-            headers.set(EXPIRATION, Value::I64(stamp.saturating_add(expiration - sent_at)));
+            headers.set(
+                EXPIRATION,
+                Value::I64(stamp.saturating_add(expiration - sent_at)),
+            );
         }
-        Firing { delivery: Some(delivery), jobs }
+        Firing {
+            delivery: Some(delivery),
+            jobs,
+        }
     }
 }
 
 fn due_at(mut job: Message, at: Instant) -> Message {
-    job.properties.headers.get_or_insert_default().set(DUE, Value::I64(at.0.min(i64::MAX as u64) as i64));
+    job.properties
+        .headers
+        .get_or_insert_default()
+        .set(DUE, Value::I64(at.0.min(i64::MAX as u64) as i64));
     job
 }
 

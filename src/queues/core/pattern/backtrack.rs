@@ -59,7 +59,10 @@ impl Program {
             return Err("the expression is too large");
         }
         let (node, groups) = syntax::parse(text)?;
-        let mut program = Self { slots: 3 * groups, ..Self::default() };
+        let mut program = Self {
+            slots: 3 * groups,
+            ..Self::default()
+        };
         program.compile(&node)?;
         program.push(Instruction::Match);
         Ok(program)
@@ -68,7 +71,11 @@ impl Program {
     /// True if the expression is found in this name. It adds the steps that it takes to `steps`.
     pub fn search(&self, name: &str, steps: &mut usize) -> Result<bool, GaveUp> {
         let text = Vec::from_iter(name.chars());
-        let places = if self.has_references { 0 } else { self.instructions.len() * (text.len() + 1) };
+        let places = if self.has_references {
+            0
+        } else {
+            self.instructions.len() * (text.len() + 1)
+        };
         let mut search = Search {
             program: self,
             text: &text,
@@ -102,7 +109,11 @@ impl Program {
     }
 
     fn compile(&mut self, node: &Node) -> Result<(), &'static str> {
-        self.size += if let Node::Class(class) = node { 1 + class.ranges.len() / 8 } else { 1 };
+        self.size += if let Node::Class(class) = node {
+            1 + class.ranges.len() / 8
+        } else {
+            1
+        };
         if self.size > SIZE_MAX {
             return Err("the expression is too large");
         }
@@ -112,19 +123,28 @@ impl Program {
                 self.classes.push(class.clone());
             }
             Node::Anchor(anchor) => self.instructions.push(Instruction::Anchor(*anchor)),
-            &Node::Reference { group, ignores_case } => {
+            &Node::Reference {
+                group,
+                ignores_case,
+            } => {
                 self.has_references = true;
-                self.push(Instruction::Reference { group, ignores_case });
+                self.push(Instruction::Reference {
+                    group,
+                    ignores_case,
+                });
             }
             Node::Sequence(nodes) => nodes.iter().try_for_each(|node| self.compile(node))?,
             Node::Choice(nodes) => {
-                let Some((last, others)) = nodes.split_last() else { return Ok(()) };
+                let Some((last, others)) = nodes.split_last() else {
+                    return Ok(());
+                };
                 let mut jumps = Vec::new();
                 for node in others {
                     let split = self.reserve();
                     self.compile(node)?;
                     jumps.push(self.reserve());
-                    self.instructions[split] = Instruction::Split(split + 1, self.instructions.len());
+                    self.instructions[split] =
+                        Instruction::Split(split + 1, self.instructions.len());
                 }
                 self.compile(last)?;
                 for jump in jumps {
@@ -141,15 +161,24 @@ impl Program {
                 self.compile(inner)?;
                 let to = self.push(Instruction::Match) + 1;
                 self.instructions[head] = match *node {
-                    Node::Look { is_behind, is_wanted, .. } => {
-                        Instruction::Look { to, behind: is_behind.then(|| widths(inner)), is_wanted }
-                    }
+                    Node::Look {
+                        is_behind,
+                        is_wanted,
+                        ..
+                    } => Instruction::Look {
+                        to,
+                        behind: is_behind.then(|| widths(inner)),
+                        is_wanted,
+                    },
                     _ => Instruction::Atomic { to },
                 };
             }
-            Node::Repeat { node, min, max, is_greedy } => {
-                self.compile_repeat(node, *min, *max, *is_greedy)?
-            }
+            Node::Repeat {
+                node,
+                min,
+                max,
+                is_greedy,
+            } => self.compile_repeat(node, *min, *max, *is_greedy)?,
         }
         Ok(())
     }
@@ -173,7 +202,10 @@ impl Program {
             }
             self.compile(node)?;
             if may_be_empty {
-                self.push(Instruction::ExitIfEmpty { slot, to: self.instructions.len() + 2 });
+                self.push(Instruction::ExitIfEmpty {
+                    slot,
+                    to: self.instructions.len() + 2,
+                });
             }
             if max.is_none() {
                 self.push(Instruction::Jump(splits[0]));
@@ -198,15 +230,19 @@ fn widths(node: &Node) -> (usize, usize) {
         Node::Anchor(_) | Node::Look { .. } => (0, 0),
         Node::Reference { .. } => (0, usize::MAX),
         Node::Capture(_, node) | Node::Atomic(node) => widths(node),
-        Node::Sequence(nodes) => {
-            nodes.iter().map(widths).fold((0, 0), |a, b| (a.0.saturating_add(b.0), a.1.saturating_add(b.1)))
-        }
-        Node::Choice(nodes) => {
-            nodes.iter().map(widths).fold((usize::MAX, 0), |a, b| (a.0.min(b.0), a.1.max(b.1)))
-        }
+        Node::Sequence(nodes) => nodes.iter().map(widths).fold((0, 0), |a, b| {
+            (a.0.saturating_add(b.0), a.1.saturating_add(b.1))
+        }),
+        Node::Choice(nodes) => nodes
+            .iter()
+            .map(widths)
+            .fold((usize::MAX, 0), |a, b| (a.0.min(b.0), a.1.max(b.1))),
         Node::Repeat { node, min, max, .. } => {
             let (least, most) = widths(node);
-            (least.saturating_mul(*min), most.saturating_mul(max.unwrap_or(usize::MAX)))
+            (
+                least.saturating_mul(*min),
+                most.saturating_mul(max.unwrap_or(usize::MAX)),
+            )
         }
     }
 }
@@ -233,7 +269,12 @@ struct Search<'a> {
 impl Search<'_> {
     /// Runs from an instruction to its `Match`, and returns the position there, which must be `end` if that is given. The
     /// branches that it leaves untried are dropped.
-    fn run(&mut self, mut next: usize, mut at: usize, end: Option<usize>) -> Result<Option<usize>, GaveUp> {
+    fn run(
+        &mut self,
+        mut next: usize,
+        mut at: usize,
+        end: Option<usize>,
+    ) -> Result<Option<usize>, GaveUp> {
         let base = self.stack.len();
         loop {
             self.steps += 1;
@@ -244,11 +285,16 @@ impl Search<'_> {
                 && end.is_none_or(|end| end == at)
             {
                 let left = self.stack.split_off(base);
-                self.stack.extend(left.into_iter().filter(|undo| matches!(undo, Undo::Slot { .. })));
+                self.stack.extend(
+                    left.into_iter()
+                        .filter(|undo| matches!(undo, Undo::Slot { .. })),
+                );
                 self.steps += self.stack.len() - base;
                 return Ok(Some(at));
             }
-            let Some(state) = self.step(next, at)?.or_else(|| self.backtrack(base)) else { return Ok(None) };
+            let Some(state) = self.step(next, at)?.or_else(|| self.backtrack(base)) else {
+                return Ok(None);
+            };
             (next, at) = state;
         }
     }
@@ -260,7 +306,9 @@ impl Search<'_> {
             Instruction::Class(class) => {
                 let class = &self.program.classes[class];
                 self.steps += class.ranges.len() / 8;
-                text.get(at).filter(|it| has(class, **it)).map(|_| (next, at + 1))
+                text.get(at)
+                    .filter(|it| has(class, **it))
+                    .map(|_| (next, at + 1))
             }
             Instruction::Anchor(anchor) => holds(anchor, text, at).then_some((next, at)),
             Instruction::Split(..) if self.was_tried(current, at) => None,
@@ -281,19 +329,29 @@ impl Search<'_> {
             Instruction::ExitIfEmpty { slot, to } => {
                 Some((if self.slots[slot] == at { to } else { next }, at))
             }
-            Instruction::Reference { group, ignores_case } => {
-                text.get(self.slots[3 * group]..self.slots[3 * group + 1]).and_then(|earlier| {
+            Instruction::Reference {
+                group,
+                ignores_case,
+            } => text
+                .get(self.slots[3 * group]..self.slots[3 * group + 1])
+                .and_then(|earlier| {
                     self.steps += earlier.len();
                     let mut pairs = text.get(at..at + earlier.len())?.iter().zip(earlier);
-                    let is_same = pairs.all(|(a, b)| a == b || ignores_case && a.eq_ignore_ascii_case(b));
+                    let is_same =
+                        pairs.all(|(a, b)| a == b || ignores_case && a.eq_ignore_ascii_case(b));
                     is_same.then_some((next, at + earlier.len()))
-                })
-            }
+                }),
             Instruction::Atomic { to } => self.run_inner(next, at, None)?.map(|end| (to, end)),
-            Instruction::Look { to, behind, is_wanted } => {
+            Instruction::Look {
+                to,
+                behind,
+                is_wanted,
+            } => {
                 let ((least, most), mut is_found) = (behind.unwrap_or((0, 0)), false);
                 for width in least..=most.min(at) {
-                    is_found = self.run_inner(next, at - width, behind.map(|_| at))?.is_some();
+                    is_found = self
+                        .run_inner(next, at - width, behind.map(|_| at))?
+                        .is_some();
                     if is_found {
                         break;
                     }
@@ -304,7 +362,12 @@ impl Search<'_> {
         })
     }
 
-    fn run_inner(&mut self, next: usize, at: usize, end: Option<usize>) -> Result<Option<usize>, GaveUp> {
+    fn run_inner(
+        &mut self,
+        next: usize,
+        at: usize,
+        end: Option<usize>,
+    ) -> Result<Option<usize>, GaveUp> {
         self.depth += 1;
         let found = self.run(next, at, end);
         self.depth -= 1;
@@ -315,13 +378,18 @@ impl Search<'_> {
     /// whose success does not end the search.
     fn was_tried(&mut self, instruction: usize, at: usize) -> bool {
         let place = instruction * (self.text.len() + 1) + at;
-        let Some(word) = self.tried.get_mut(place / 64).filter(|_| self.depth == 0) else { return false };
+        let Some(word) = self.tried.get_mut(place / 64).filter(|_| self.depth == 0) else {
+            return false;
+        };
         let bit = 1 << (place % 64);
         std::mem::replace(word, *word | bit) & bit != 0
     }
 
     fn save(&mut self, slot: usize, position: usize) {
-        self.stack.push(Undo::Slot { slot, old: std::mem::replace(&mut self.slots[slot], position) });
+        self.stack.push(Undo::Slot {
+            slot,
+            old: std::mem::replace(&mut self.slots[slot], position),
+        });
     }
 
     fn backtrack(&mut self, base: usize) -> Option<(usize, usize)> {
@@ -336,7 +404,12 @@ impl Search<'_> {
 }
 
 fn has(class: &Class, character: char) -> bool {
-    let lists = |it: char| class.ranges.iter().any(|(low, high)| (*low..=*high).contains(&it.into()));
+    let lists = |it: char| {
+        class
+            .ranges
+            .iter()
+            .any(|(low, high)| (*low..=*high).contains(&it.into()))
+    };
     let is_listed = lists(character)
         || class.ignores_case
             && (lists(character.to_ascii_lowercase()) || lists(character.to_ascii_uppercase()));

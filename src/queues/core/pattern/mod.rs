@@ -33,24 +33,36 @@ enum Matcher {
         parts: Vec<(Regex, bool)>,
     },
     /// For other lookaround, back references and atomic groups. At its step limit it finds no match.
-    Backtracking { program: Program, has_given_up: Arc<AtomicBool> },
+    Backtracking {
+        program: Program,
+        has_given_up: Arc<AtomicBool>,
+    },
 }
 
 impl Pattern {
     /// Compiles an expression. The error says what is wrong with it.
     pub fn new(text: &str) -> Result<Self, String> {
         let backtracking = || {
-            Program::new(text).map(|program| Matcher::Backtracking { program, has_given_up: Arc::default() })
+            Program::new(text).map(|program| Matcher::Backtracking {
+                program,
+                has_given_up: Arc::default(),
+            })
         };
         // regex-lite would read a possessive quantifier as two.
-        let is_possessive = ["*+", "++", "?+", "}+"].iter().any(|quantifier| text.contains(quantifier));
+        let is_possessive = ["*+", "++", "?+", "}+"]
+            .iter()
+            .any(|quantifier| text.contains(quantifier));
         let matcher = if is_possessive {
             backtracking().or_else(|why| linear(text).ok_or(why))
         } else {
             linear(text).map_or_else(backtracking, Ok)
         };
-        let matcher = matcher.map_err(|why| format!("invalid regular expression '{text}': {why}"))?;
-        Ok(Self { text: text.to_owned(), matcher })
+        let matcher =
+            matcher.map_err(|why| format!("invalid regular expression '{text}': {why}"))?;
+        Ok(Self {
+            text: text.to_owned(),
+            matcher,
+        })
     }
 
     /// The expression as it was given.
@@ -66,7 +78,12 @@ impl Pattern {
     /// `matches` for each name. `None` if they take too many steps together, which does not depend on their order.
     pub fn matches_each(&self, names: &[&str]) -> Option<Vec<bool>> {
         let bytes: usize = names.iter().map(|name| name.len()).sum();
-        let (limit, mut steps) = (bytes.saturating_mul(LIST_STEPS_PER_BYTE).saturating_add(LIST_STEPS), 0);
+        let (limit, mut steps) = (
+            bytes
+                .saturating_mul(LIST_STEPS_PER_BYTE)
+                .saturating_add(LIST_STEPS),
+            0,
+        );
         let matches = |name: &&str| {
             let is_match = self.search(name, &mut steps);
             (steps <= limit).then_some(is_match)
@@ -82,14 +99,17 @@ impl Pattern {
         match &self.matcher {
             Matcher::Linear { literal, parts } => {
                 name.contains(literal.as_str())
-                    && parts.iter().all(|(part, is_wanted)| part.is_match(name) == *is_wanted)
+                    && parts
+                        .iter()
+                        .all(|(part, is_wanted)| part.is_match(name) == *is_wanted)
             }
-            Matcher::Backtracking { program, has_given_up } => {
-                program.search(name, steps).unwrap_or_else(|GaveUp| {
-                    has_given_up.store(true, Ordering::Relaxed);
-                    false
-                })
-            }
+            Matcher::Backtracking {
+                program,
+                has_given_up,
+            } => program.search(name, steps).unwrap_or_else(|GaveUp| {
+                has_given_up.store(true, Ordering::Relaxed);
+                false
+            }),
         }
     }
 
@@ -100,7 +120,12 @@ impl Pattern {
 }
 
 fn linear(text: &str) -> Option<Matcher> {
-    let compile = |part: &str| RegexBuilder::new(part).size_limit(COMPILED_BYTES_MAX).build().ok();
+    let compile = |part: &str| {
+        RegexBuilder::new(part)
+            .size_limit(COMPILED_BYTES_MAX)
+            .build()
+            .ok()
+    };
     let mut parts = Vec::new();
     let mut rest = text.to_owned();
     while let Some((ahead, is_wanted, after)) = lookahead(&rest) {
@@ -108,7 +133,10 @@ fn linear(text: &str) -> Option<Matcher> {
         rest = format!("^{after}");
     }
     parts.push((compile(&rest)?, true));
-    Some(Matcher::Linear { literal: literal(text), parts })
+    Some(Matcher::Linear {
+        literal: literal(text),
+        parts,
+    })
 }
 
 impl PartialEq for Pattern {
@@ -136,7 +164,11 @@ fn literal(text: &str) -> String {
             }
         }
     }
-    if text.contains('|') { String::new() } else { literal }
+    if text.contains('|') {
+        String::new()
+    } else {
+        literal
+    }
 }
 
 /// Splits `^(?!ahead)after` or `^(?=ahead)after`, unless an alternative follows to which the lookahead would not apply.
@@ -156,7 +188,11 @@ fn lookahead(text: &str) -> Option<(&str, bool, &str)> {
         }
         end = end.or((depth == 0).then_some(at));
     }
-    Some((inner.get(..end?)?, text.starts_with("^(?="), inner.get(end? + 1..)?))
+    Some((
+        inner.get(..end?)?,
+        text.starts_with("^(?="),
+        inner.get(end? + 1..)?,
+    ))
 }
 
 #[cfg(test)]
@@ -182,7 +218,11 @@ mod tests {
             (r"^(?!(a|b)[)])(?=.*z$)[a-c]", "b)z", false),
             (r"^(?!(a|b)[)])(?=.*z$)[a-c]", "c)y", false),
         ] {
-            assert_eq!(Pattern::new(pattern).unwrap().matches(name), expected, "{pattern} {name}");
+            assert_eq!(
+                Pattern::new(pattern).unwrap().matches(name),
+                expected,
+                "{pattern} {name}"
+            );
         }
     }
 
@@ -208,8 +248,14 @@ mod tests {
     #[test]
     fn the_rest_of_pcre_matches_as_in_erlang() {
         for line in include_str!("erlang-answers.txt").lines() {
-            let [pattern, name, expected] = Vec::from_iter(line.split('\t'))[..] else { panic!("{line}") };
-            assert_eq!(Pattern::new(pattern).unwrap().matches(name).to_string(), expected, "{line}");
+            let [pattern, name, expected] = Vec::from_iter(line.split('\t'))[..] else {
+                panic!("{line}")
+            };
+            assert_eq!(
+                Pattern::new(pattern).unwrap().matches(name).to_string(),
+                expected,
+                "{line}"
+            );
         }
     }
 
@@ -226,7 +272,11 @@ mod tests {
             (r"(q|q)*\1x", true),
         ] {
             let pattern = Pattern::new(text).unwrap();
-            assert_eq!((pattern.matches(&name), pattern.take_given_up()), (false, gives_up), "{text}");
+            assert_eq!(
+                (pattern.matches(&name), pattern.take_given_up()),
+                (false, gives_up),
+                "{text}"
+            );
         }
     }
 
@@ -237,7 +287,11 @@ mod tests {
             (r"^(\w+\.?)+\1!", &short, 20_000),
             (r"^(\w+\.?)+\1!", &long, 251_000),
             (r".*(?<!\.dlq)$", &long, LIST_STEPS_PER_BYTE * long.len()),
-            (r"^(\w+\.?)+(?<!q)$", &long, LIST_STEPS_PER_BYTE * long.len()),
+            (
+                r"^(\w+\.?)+(?<!q)$",
+                &long,
+                LIST_STEPS_PER_BYTE * long.len(),
+            ),
         ] {
             let mut steps = 0;
             assert!(!Pattern::new(text).unwrap().search(name, &mut steps));
@@ -246,16 +300,20 @@ mod tests {
     }
 
     fn expression() -> impl Strategy<Value = String> {
-        let atom = prop::sample::select(vec!["a", "B", ".", "", "[^a]", r"[\dB-]", r"\W", "^", "$", r"\b"]);
-        atom.prop_map(String::from).prop_recursive(4, 16, 2, |inner| {
-            let quantifier = prop::sample::select(vec!["*", "+", "?", "*?", "{2}", "{0,2}", "{2,}"]);
-            prop_oneof![
-                (inner.clone(), inner.clone()).prop_map(|(a, b)| a + &b),
-                (inner.clone(), inner.clone()).prop_map(|(a, b)| format!("({a}|{b})")),
-                inner.clone().prop_map(|a| format!("(?i:{a})")),
-                (inner, quantifier).prop_map(|(a, quantifier)| format!("(?:{a}){quantifier}")),
-            ]
-        })
+        let atom = prop::sample::select(vec![
+            "a", "B", ".", "", "[^a]", r"[\dB-]", r"\W", "^", "$", r"\b",
+        ]);
+        atom.prop_map(String::from)
+            .prop_recursive(4, 16, 2, |inner| {
+                let quantifier =
+                    prop::sample::select(vec!["*", "+", "?", "*?", "{2}", "{0,2}", "{2,}"]);
+                prop_oneof![
+                    (inner.clone(), inner.clone()).prop_map(|(a, b)| a + &b),
+                    (inner.clone(), inner.clone()).prop_map(|(a, b)| format!("({a}|{b})")),
+                    inner.clone().prop_map(|a| format!("(?i:{a})")),
+                    (inner, quantifier).prop_map(|(a, quantifier)| format!("(?:{a}){quantifier}")),
+                ]
+            })
     }
 
     proptest! {

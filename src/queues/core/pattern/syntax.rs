@@ -88,7 +88,10 @@ const NO_GROUP: &str = "reference to a group that does not exist";
 
 impl<'a> Parser<'a> {
     fn take(&mut self, token: &str) -> bool {
-        self.rest.strip_prefix(token).map(|rest| self.rest = rest).is_some()
+        self.rest
+            .strip_prefix(token)
+            .map(|rest| self.rest = rest)
+            .is_some()
     }
 
     fn next(&mut self) -> Parsed<char> {
@@ -105,8 +108,13 @@ impl<'a> Parser<'a> {
 
     fn digits(&mut self, radix: u32, most: usize) -> &'a str {
         let digits;
-        (digits, self.rest) =
-            self.rest.split_at(self.rest.chars().take(most).take_while(|it| it.is_digit(radix)).count());
+        (digits, self.rest) = self.rest.split_at(
+            self.rest
+                .chars()
+                .take(most)
+                .take_while(|it| it.is_digit(radix))
+                .count(),
+        );
         digits
     }
 
@@ -124,7 +132,11 @@ impl<'a> Parser<'a> {
                 }
             } else if let Some(atom) = self.atom(depth)? {
                 self.skip_blanks()?;
-                sequence.push(if self.is_quoting { atom } else { self.repeated(atom)? });
+                sequence.push(if self.is_quoting {
+                    atom
+                } else {
+                    self.repeated(atom)?
+                });
             }
         }
     }
@@ -142,7 +154,9 @@ impl<'a> Parser<'a> {
                 self.until(')')?;
             } else if self.flags.ignores_space && self.take("#") {
                 self.rest = self.rest.split_once('\n').map_or("", |(_, rest)| rest);
-            } else if self.flags.ignores_space && self.rest.starts_with(|it: char| it.is_ascii_whitespace()) {
+            } else if self.flags.ignores_space
+                && self.rest.starts_with(|it: char| it.is_ascii_whitespace())
+            {
                 self.next()?;
             } else {
                 return Ok(());
@@ -151,13 +165,24 @@ impl<'a> Parser<'a> {
     }
 
     fn repeated(&mut self, node: Node) -> Parsed {
-        let Some((min, max)) = self.quantifier() else { return Ok(node) };
+        let Some((min, max)) = self.quantifier() else {
+            return Ok(node);
+        };
         if max.is_some_and(|max| max < min) {
             return Err("numbers out of order in a quantifier");
         }
         let is_greedy = !self.take("?");
-        let node = Node::Repeat { node: node.into(), min, max, is_greedy };
-        Ok(if is_greedy && self.take("+") { Node::Atomic(node.into()) } else { node })
+        let node = Node::Repeat {
+            node: node.into(),
+            min,
+            max,
+            is_greedy,
+        };
+        Ok(if is_greedy && self.take("+") {
+            Node::Atomic(node.into())
+        } else {
+            node
+        })
     }
 
     /// A brace that begins no quantifier is a plain character.
@@ -169,7 +194,11 @@ impl<'a> Parser<'a> {
             '?' => Some((0, Some(1))),
             '{' => {
                 let min = self.digits(10, 9).parse().ok()?;
-                let max = if self.take(",") { self.digits(10, 9).parse().ok() } else { Some(min) };
+                let max = if self.take(",") {
+                    self.digits(10, 9).parse().ok()
+                } else {
+                    Some(min)
+                };
                 self.take("}").then_some((min, max))
             }
             _ => None,
@@ -186,15 +215,34 @@ impl<'a> Parser<'a> {
         if !self.is_quoting && self.quantifier().is_some() {
             return Err("nothing to repeat");
         }
-        let Flags { is_multiline, dot_matches_all, .. } = self.flags;
+        let Flags {
+            is_multiline,
+            dot_matches_all,
+            ..
+        } = self.flags;
         Ok(Some(match self.next()? {
             character if self.is_quoting => self.class_of(single(character), false),
             '(' => return self.group(depth),
             '[' => self.class()?,
             '\\' => self.escape()?,
-            '.' => self.class_of(if dot_matches_all { Vec::new() } else { single('\n') }, true),
-            '^' => Node::Anchor(if is_multiline { Anchor::LineStart } else { Anchor::Start }),
-            '$' => Node::Anchor(if is_multiline { Anchor::LineEnd } else { Anchor::LastLineEnd }),
+            '.' => self.class_of(
+                if dot_matches_all {
+                    Vec::new()
+                } else {
+                    single('\n')
+                },
+                true,
+            ),
+            '^' => Node::Anchor(if is_multiline {
+                Anchor::LineStart
+            } else {
+                Anchor::Start
+            }),
+            '$' => Node::Anchor(if is_multiline {
+                Anchor::LineEnd
+            } else {
+                Anchor::LastLineEnd
+            }),
             character => self.class_of(single(character), false),
         }))
     }
@@ -204,13 +252,24 @@ impl<'a> Parser<'a> {
         let body = |parser: &mut Self| {
             let node = parser.choice(depth + 1)?;
             parser.flags = outer;
-            if parser.take(")") { Ok(Box::new(node)) } else { Err("missing closing parenthesis") }
+            if parser.take(")") {
+                Ok(Box::new(node))
+            } else {
+                Err("missing closing parenthesis")
+            }
         };
-        for (token, is_behind, is_wanted) in
-            [("?=", false, true), ("?!", false, false), ("?<=", true, true), ("?<!", true, false)]
-        {
+        for (token, is_behind, is_wanted) in [
+            ("?=", false, true),
+            ("?!", false, false),
+            ("?<=", true, true),
+            ("?<!", true, false),
+        ] {
             if self.take(token) {
-                return Ok(Some(Node::Look { node: body(self)?, is_behind, is_wanted }));
+                return Ok(Some(Node::Look {
+                    node: body(self)?,
+                    is_behind,
+                    is_wanted,
+                }));
             }
         }
         let name = if self.take("?>") {
@@ -222,7 +281,11 @@ impl<'a> Parser<'a> {
         } else if self.take("?'") {
             self.until('\'')?
         } else if self.take("?") {
-            return if self.read_flags()? { Ok(Some(*body(self)?)) } else { Ok(None) };
+            return if self.read_flags()? {
+                Ok(Some(*body(self)?))
+            } else {
+                Ok(None)
+            };
         } else {
             ""
         };
@@ -242,7 +305,9 @@ impl<'a> Parser<'a> {
                 '-' => is_on = false,
                 end @ (':' | ')') => return Ok(end == ':'),
                 _ => {
-                    return Err("recursion, conditions and flags other than i, m, s and x are not supported");
+                    return Err(
+                        "recursion, conditions and flags other than i, m, s and x are not supported",
+                    );
                 }
             }
         }
@@ -283,11 +348,17 @@ impl<'a> Parser<'a> {
         let group = match name.parse::<isize>() {
             Ok(number @ 0..) => number.unsigned_abs().checked_sub(1),
             Ok(back) => self.groups.len().checked_add_signed(back),
-            Err(_) => self.groups.iter().position(|own| *own == name && !name.is_empty()),
+            Err(_) => self
+                .groups
+                .iter()
+                .position(|own| *own == name && !name.is_empty()),
         };
         let group = group.ok_or(NO_GROUP)?;
         self.groups_needed = self.groups_needed.max(group + 1);
-        Ok(Node::Reference { group, ignores_case: self.flags.ignores_case })
+        Ok(Node::Reference {
+            group,
+            ignores_case: self.flags.ignores_case,
+        })
     }
 
     /// The characters of an escape that means the same in a class.
@@ -352,7 +423,11 @@ impl<'a> Parser<'a> {
     }
 
     fn class_of(&self, ranges: Ranges, is_negated: bool) -> Node {
-        Node::Class(Class { ranges, is_negated, ignores_case: self.flags.ignores_case })
+        Node::Class(Class {
+            ranges,
+            is_negated,
+            ignores_case: self.flags.ignores_case,
+        })
     }
 }
 
@@ -379,7 +454,10 @@ fn named_class(name: &str, is_negated: bool) -> Parsed<Ranges> {
         "xdigit" => "09AFaf",
         _ => return Err("unknown POSIX class"),
     };
-    let ranges = bounds.as_bytes().chunks(2).map(|pair| (u32::from(pair[0]), u32::from(pair[1])));
+    let ranges = bounds
+        .as_bytes()
+        .chunks(2)
+        .map(|pair| (u32::from(pair[0]), u32::from(pair[1])));
     if !is_negated {
         return Ok(ranges.collect());
     }

@@ -17,22 +17,37 @@ impl Shovel {
         if changes_bare_message(&spec.properties, &old.properties) {
             amqp1::drop_sections(&mut properties);
         }
-        let mut set = |name: &[u8], value| properties.headers.get_or_insert_default().set(name, value);
-        delivery.extra_headers.0.iter().for_each(|(name, value)| set(name, value.clone()));
+        let mut set =
+            |name: &[u8], value| properties.headers.get_or_insert_default().set(name, value);
+        delivery
+            .extra_headers
+            .0
+            .iter()
+            .for_each(|(name, value)| set(name, value.clone()));
         if spec.adds_forward_headers {
-            let earlier = if let Some(Value::Array(hops)) = old.header(HOPS) { &hops[..] } else { &[] };
+            let earlier = if let Some(Value::Array(hops)) = old.header(HOPS) {
+                &hops[..]
+            } else {
+                &[]
+            };
             let hops = std::iter::once(self.hop(cluster)).chain(earlier.iter().cloned());
             set(HOPS.as_bytes(), Value::Array(hops.take(HOPS_MAX).collect()));
         }
         if spec.adds_timestamp {
             set(b"x-shovelled-timestamp", Value::I64((now.0 / 1000) as i64));
         }
-        let exchange = spec.queue.as_ref().map(|_| "".into()).or_else(|| spec.exchange.clone());
+        let exchange = spec
+            .queue
+            .as_ref()
+            .map(|_| "".into())
+            .or_else(|| spec.exchange.clone());
         let key = spec.queue.as_ref().or(spec.key.as_ref());
         Message {
             exchange: exchange.unwrap_or_else(|| old.exchange.clone()),
-            routing_key: key
-                .map_or_else(|| old.routing_key.clone(), |key| Bytes::copy_from_slice(key.as_bytes())),
+            routing_key: key.map_or_else(
+                || old.routing_key.clone(),
+                |key| Bytes::copy_from_slice(key.as_bytes()),
+            ),
             properties,
             body: old.body.clone(),
         }
@@ -46,13 +61,20 @@ impl Shovel {
             ("shovel-vhost", &self.vhost),
         ];
         let fields = own.into_iter().chain(self.spec.endpoints());
-        Value::Table(Table::from_iter(fields.map(|(name, text)| (name.replace('_', "-"), Value::text(text)))))
+        Value::Table(Table::from_iter(
+            fields.map(|(name, text)| (name.replace('_', "-"), Value::text(text))),
+        ))
     }
 }
 
 /// In AMQP 1.0, the delivery mode, the priority and the expiration are outside the bare message.
 fn changes_bare_message(set: &Properties, own: &Properties) -> bool {
-    let set = Properties { delivery_mode: None, priority: None, expiration: None, ..set.clone() };
+    let set = Properties {
+        delivery_mode: None,
+        priority: None,
+        expiration: None,
+        ..set.clone()
+    };
     amqp1::has_sections(own) && overlay(set, own.clone()) != *own
 }
 

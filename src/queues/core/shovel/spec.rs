@@ -79,27 +79,39 @@ impl ShovelSpec {
         let Value::Table(table) = definition else {
             return Err(validation_failed(format!("{name} is not an object")));
         };
-        let mut fields = Fields { table, known: BTreeSet::new() };
+        let mut fields = Fields {
+            table,
+            known: BTreeSet::new(),
+        };
         for key in ["src-protocol", "dest-protocol"] {
             if table.get(key).and_then(Value::as_str) == Some("amqp10") {
                 let text = format!("shovel '{name}' uses AMQP 1.0, which tabmq does not support");
                 return Err(ErrorKind::NotImplemented.because(text));
             }
         }
-        let spec = Self::read(name, &mut fields).and_then(|spec| fields.finish(name).map(|()| spec));
+        let spec =
+            Self::read(name, &mut fields).and_then(|spec| fields.finish(name).map(|()| spec));
         spec.map_err(validation_failed)
     }
 
     /// The virtual host and the name of each end that is a queue.
     pub fn queues(&self) -> impl Iterator<Item = (&str, &str)> {
-        let source = if let Source::Queue(name) = &self.source { Some(name) } else { None };
+        let source = if let Source::Queue(name) = &self.source {
+            Some(name)
+        } else {
+            None
+        };
         let ends = [(&self.from, source), (&self.to, self.queue.as_ref())];
-        ends.into_iter().filter_map(|(end, name)| Some((&*end.uri().vhost, &**name?)))
+        ends.into_iter()
+            .filter_map(|(end, name)| Some((&*end.uri().vhost, &**name?)))
     }
 
     /// The fields of RabbitMQ's status and forward headers, in the order of the latter.
     pub fn endpoints(&self) -> Vec<(&'static str, &str)> {
-        let mut fields = vec![("src_uri", &*self.from.uri().shown), ("dest_uri", &self.to.uri().shown)];
+        let mut fields = vec![
+            ("src_uri", &*self.from.uri().shown),
+            ("dest_uri", &self.to.uri().shown),
+        ];
         match &self.source {
             Source::Queue(name) => fields.push(("src_queue", name)),
             Source::Exchange { name, key } => {
@@ -111,7 +123,10 @@ impl ShovelSpec {
             ("dest_exchange_key", &self.key),
             ("dest_queue", &self.queue),
         ];
-        fields.extend(rest.into_iter().filter_map(|(field, name)| Some((field, name.as_deref()?))));
+        fields.extend(
+            rest.into_iter()
+                .filter_map(|(field, name)| Some((field, name.as_deref()?))),
+        );
         fields
     }
 
@@ -133,24 +148,50 @@ impl ShovelSpec {
         let ack_mode = fields.one_of("ack-mode", &["on-confirm", "on-publish", "no-ack"])?;
         let wanted = r#"a number greater than or equal to 0, "never" or "queue-length""#;
         let delete_after =
-            fields.get(&["src-delete-after", "delete-after"], wanted, |value| match value.as_str() {
-                Some("never") => Some(DeleteAfter::Never),
-                Some("queue-length") => Some(DeleteAfter::QueueLength),
-                _ => natural(value).map(DeleteAfter::Count),
-            })?;
+            fields.get(
+                &["src-delete-after", "delete-after"],
+                wanted,
+                |value| match value.as_str() {
+                    Some("never") => Some(DeleteAfter::Never),
+                    Some("queue-length") => Some(DeleteAfter::QueueLength),
+                    _ => natural(value).map(DeleteAfter::Count),
+                },
+            )?;
         if ack_mode == "no-ack" && matches!(delete_after, Some(DeleteAfter::Count(_))) {
             return Err("Cannot specify 'no-ack' and numerical 'delete-after'".into());
         }
-        let prefetch = fields.get(&["src-prefetch-count", "prefetch-count"], "a number", natural)?;
+        let prefetch = fields.get(
+            &["src-prefetch-count", "prefetch-count"],
+            "a number",
+            natural,
+        )?;
         let delay_ms = fields.get(&["reconnect-delay"], "a number", |value| {
-            let seconds = value.as_float().or(value.as_integer().map(|seconds| seconds as f64))?;
+            let seconds = value
+                .as_float()
+                .or(value.as_integer().map(|seconds| seconds as f64))?;
             (seconds >= 0.0).then(|| (seconds * 1000.0).ceil() as u32)
         })?;
         let properties = fields.table(&["dest-publish-properties", "publish-properties"])?;
         let has_owner = !fields.table(&["internal_owner"])?.0.is_empty();
         Ok(Self {
-            from: fields.end(name, ["src-uri", "src-protocol", "src-queue-args", "src-predeclared"])?,
-            to: fields.end(name, ["dest-uri", "dest-protocol", "dest-queue-args", "dest-predeclared"])?,
+            from: fields.end(
+                name,
+                [
+                    "src-uri",
+                    "src-protocol",
+                    "src-queue-args",
+                    "src-predeclared",
+                ],
+            )?,
+            to: fields.end(
+                name,
+                [
+                    "dest-uri",
+                    "dest-protocol",
+                    "dest-queue-args",
+                    "dest-predeclared",
+                ],
+            )?,
             source,
             queue,
             exchange,
@@ -161,11 +202,16 @@ impl ShovelSpec {
                 count => count.min(PREFETCH_MAX.into()) as u32,
             },
             delete_after: delete_after.unwrap_or(DeleteAfter::Never),
-            ack_mode: if ack_mode == "on-confirm" { AckMode::OnConfirm } else { AckMode::OnPublish },
+            ack_mode: if ack_mode == "on-confirm" {
+                AckMode::OnConfirm
+            } else {
+                AckMode::OnPublish
+            },
             reconnect_delay: Some(delay_ms.unwrap_or(5000))
                 .filter(|ms| *ms > 0)
                 .map(|ms| Duration::from_millis(ms.into())),
-            adds_forward_headers: fields.flag(&["dest-add-forward-headers", "add-forward-headers"])?,
+            adds_forward_headers: fields
+                .flag(&["dest-add-forward-headers", "add-forward-headers"])?,
             adds_timestamp: fields.flag(&["dest-add-timestamp-header", "add-timestamp-header"])?,
             properties: read_properties(&properties)?,
             is_internal: fields.flag(&["internal"])? || has_owner,
@@ -174,13 +220,22 @@ impl ShovelSpec {
 }
 
 fn read_properties(table: &Table) -> Result<Properties, String> {
-    let mut fields = Fields { table, known: BTreeSet::new() };
-    let mut byte =
-        |key| fields.get(&[key], "a number from 0 to 255", |value| u8::try_from(natural(value)?).ok());
+    let mut fields = Fields {
+        table,
+        known: BTreeSet::new(),
+    };
+    let mut byte = |key| {
+        fields.get(&[key], "a number from 0 to 255", |value| {
+            u8::try_from(natural(value)?).ok()
+        })
+    };
     let (delivery_mode, priority) = (byte("delivery_mode")?, byte("priority")?);
     let timestamp = fields.get(&["timestamp"], "a number", natural)?;
-    let mut text =
-        |key| fields.name(key).map(|text| text.map(|text| Bytes::copy_from_slice(text.as_bytes())));
+    let mut text = |key| {
+        fields
+            .name(key)
+            .map(|text| text.map(|text| Bytes::copy_from_slice(text.as_bytes())))
+    };
     let properties = Properties {
         content_type: text("content_type")?,
         content_encoding: text("content_encoding")?,
@@ -197,7 +252,9 @@ fn read_properties(table: &Table) -> Result<Properties, String> {
         app_id: text("app_id")?,
         cluster_id: text("cluster_id")?,
     };
-    fields.finish("dest-publish-properties").map(|()| properties)
+    fields
+        .finish("dest-publish-properties")
+        .map(|()| properties)
 }
 
 fn natural(value: &Value) -> Option<u64> {
@@ -222,10 +279,13 @@ impl Fields<'_> {
         for key in keys.iter().rev() {
             self.known.insert(key.as_bytes());
             if let Some(value) = self.table.get(key) {
-                let shown =
-                    value.as_str().map_or_else(|| value.to_string(), |text| format!("<<\"{text:.60}\">>"));
-                first =
-                    Some(convert(value).ok_or(format!("{key} should be {wanted}, actually was {shown}"))?);
+                let shown = value
+                    .as_str()
+                    .map_or_else(|| value.to_string(), |text| format!("<<\"{text:.60}\">>"));
+                first = Some(
+                    convert(value)
+                        .ok_or(format!("{key} should be {wanted}, actually was {shown}"))?,
+                );
             }
         }
         Ok(first)
@@ -233,18 +293,40 @@ impl Fields<'_> {
 
     fn name(&mut self, key: &'static str) -> Result<Option<Name>, String> {
         let wanted = "a string of at most 255 bytes";
-        self.get(&[key], wanted, |value| value.as_str().filter(|text| text.len() <= 255).map(Name::from))
+        self.get(&[key], wanted, |value| {
+            value
+                .as_str()
+                .filter(|text| text.len() <= 255)
+                .map(Name::from)
+        })
     }
 
     fn flag(&mut self, keys: &[&'static str]) -> Result<bool, String> {
-        let flag = |value: &Value| if let Value::Bool(is) = value { Some(*is) } else { None };
+        let flag = |value: &Value| {
+            if let Value::Bool(is) = value {
+                Some(*is)
+            } else {
+                None
+            }
+        };
         Ok(self.get(keys, "boolean", flag)?.unwrap_or(false))
     }
 
     /// The first word is the default.
-    fn one_of(&mut self, key: &'static str, words: &[&'static str]) -> Result<&'static str, String> {
-        let find = |value: &Value| words.iter().copied().find(|word| value.as_str() == Some(word));
-        Ok(self.get(&[key], &format!("one of {}", words.join(", ")), find)?.unwrap_or(words[0]))
+    fn one_of(
+        &mut self,
+        key: &'static str,
+        words: &[&'static str],
+    ) -> Result<&'static str, String> {
+        let find = |value: &Value| {
+            words
+                .iter()
+                .copied()
+                .find(|word| value.as_str() == Some(word))
+        };
+        Ok(self
+            .get(&[key], &format!("one of {}", words.join(", ")), find)?
+            .unwrap_or(words[0]))
     }
 
     /// Erlang exports an empty object as an empty list.
@@ -263,11 +345,18 @@ impl Fields<'_> {
         [uri, protocol, arguments, predeclared]: [&'static str; 4],
     ) -> Result<End, String> {
         self.known.insert(uri.as_bytes());
-        let texts = match self.table.get(uri).ok_or(format!("Key \"{uri}\" not found in {name}"))? {
+        let texts = match self
+            .table
+            .get(uri)
+            .ok_or(format!("Key \"{uri}\" not found in {name}"))?
+        {
             Value::Array(texts) if !texts.is_empty() => texts,
             text => std::slice::from_ref(text),
         };
-        let uris: Result<_, _> = texts.iter().map(|text| Uri::parse(text.as_str().unwrap_or(""))).collect();
+        let uris: Result<_, _> = texts
+            .iter()
+            .map(|text| Uri::parse(text.as_str().unwrap_or("")))
+            .collect();
         Ok(End {
             uris: uris.map_err(|why| format!("{uri} is not a valid URI: {why}"))?,
             protocol: self.one_of(protocol, &["amqp091", "local"])?,
@@ -278,9 +367,16 @@ impl Fields<'_> {
 
     /// Refuses a key that was not asked for.
     fn finish(&self, owner: &str) -> Result<(), String> {
-        let unknown = self.table.0.iter().find(|(key, _)| !self.known.contains(&key[..]));
+        let unknown = self
+            .table
+            .0
+            .iter()
+            .find(|(key, _)| !self.known.contains(&key[..]));
         unknown.map_or(Ok(()), |(key, _)| {
-            Err(format!("Unrecognised term '{}' in {owner}", String::from_utf8_lossy(key)))
+            Err(format!(
+                "Unrecognised term '{}' in {owner}",
+                String::from_utf8_lossy(key)
+            ))
         })
     }
 }

@@ -22,7 +22,9 @@ pub(crate) struct ShovelId(pub u64);
 
 impl ShovelId {
     pub fn of(connection: ConnectionId) -> Option<Self> {
-        CONNECTIONS.contains(&connection.0).then(|| Self((connection.0 - CONNECTIONS.start) / 2))
+        CONNECTIONS
+            .contains(&connection.0)
+            .then(|| Self((connection.0 - CONNECTIONS.start) / 2))
     }
 
     /// Its consuming and its publishing session. Each has its own connection, since their virtual hosts may differ.
@@ -90,13 +92,21 @@ pub(crate) struct Hold {
 
 impl Shovels {
     pub fn activate(&mut self, id: ShovelId) {
-        if self.all.get_mut(&id).is_some_and(|shovel| !std::mem::replace(&mut shovel.is_active, true)) {
+        if self
+            .all
+            .get_mut(&id)
+            .is_some_and(|shovel| !std::mem::replace(&mut shovel.is_active, true))
+        {
             self.active.push_back(id);
         }
     }
 
     pub fn transfer(&mut self, id: ShovelId) -> Option<&mut Transfer> {
-        if let Phase::Running(transfer) = &mut self.all.get_mut(&id)?.phase { Some(transfer) } else { None }
+        if let Phase::Running(transfer) = &mut self.all.get_mut(&id)?.phase {
+            Some(transfer)
+        } else {
+            None
+        }
     }
 }
 
@@ -107,16 +117,22 @@ impl Transfer {
     }
 
     pub fn take_next(&mut self) -> Option<(u64, Delivery)> {
-        self.waiting.pop_first().inspect(|(_, delivery)| self.waiting_bytes -= delivery.message.body.len())
+        self.waiting
+            .pop_first()
+            .inspect(|(_, delivery)| self.waiting_bytes -= delivery.message.body.len())
     }
 
     /// The messages that it may still publish.
     pub fn unpublished(&self) -> Option<u64> {
-        self.remaining.map(|remaining| remaining.saturating_sub(self.unconfirmed.len() as u64))
+        self.remaining
+            .map(|remaining| remaining.saturating_sub(self.unconfirmed.len() as u64))
     }
 
     pub fn next(&self) -> Option<&Delivery> {
-        self.waiting.values().next().filter(|_| self.unpublished() != Some(0))
+        self.waiting
+            .values()
+            .next()
+            .filter(|_| self.unpublished() != Some(0))
     }
 }
 

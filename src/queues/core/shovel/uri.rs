@@ -29,15 +29,25 @@ impl std::fmt::Debug for Uri {
 impl Uri {
     /// The error quotes nothing of the URI.
     pub fn parse(text: &str) -> Result<Self, &'static str> {
-        let (scheme, rest) = text.split_once("://").ok_or("it must begin with amqp:// or amqps://")?;
-        if !["amqp", "amqps"].iter().any(|known| scheme.eq_ignore_ascii_case(known)) {
+        let (scheme, rest) = text
+            .split_once("://")
+            .ok_or("it must begin with amqp:// or amqps://")?;
+        if !["amqp", "amqps"]
+            .iter()
+            .any(|known| scheme.eq_ignore_ascii_case(known))
+        {
             return Err("it must begin with amqp:// or amqps://");
         }
         // Otherwise a part of a password with such a character would be shown as the host.
-        if rest.rsplit_once('@').is_some_and(|(login, _)| login.contains(['/', '?'])) {
+        if rest
+            .rsplit_once('@')
+            .is_some_and(|(login, _)| login.contains(['/', '?']))
+        {
             return Err("a '/' or '?' in the login, and an '@' after it, must be percent-encoded");
         }
-        let (login, rest) = rest.rsplit_once('@').map_or((None, rest), |(login, rest)| (Some(login), rest));
+        let (login, rest) = rest
+            .rsplit_once('@')
+            .map_or((None, rest), |(login, rest)| (Some(login), rest));
         let rest = rest.split_once('?').map_or(rest, |(before, _)| before);
         let (address, vhost) = rest.split_once('/').unwrap_or((rest, "%2f"));
         if vhost.contains('/') {
@@ -67,13 +77,19 @@ impl Uri {
     /// True without a host, and for a loopback address with a standard port or one of these.
     pub fn is_local(&self, ports: &[u16]) -> bool {
         let is_loopback = matches!(&*self.host, "" | "localhost")
-            || self.host.parse().is_ok_and(|address: Ipv4Addr| address.is_loopback())
+            || self
+                .host
+                .parse()
+                .is_ok_and(|address: Ipv4Addr| address.is_loopback())
             || self
                 .host
                 .trim_matches(['[', ']'])
                 .parse()
                 .is_ok_and(|address: Ipv6Addr| address.is_loopback());
-        is_loopback && self.port.is_none_or(|port| STANDARD_PORTS.contains(&port) || ports.contains(&port))
+        is_loopback
+            && self
+                .port
+                .is_none_or(|port| STANDARD_PORTS.contains(&port) || ports.contains(&port))
     }
 
     /// True if it has no secret, so that the rights of the shovel's author count. A port may have disabled the default login.
@@ -85,7 +101,9 @@ impl Uri {
 }
 
 fn name(text: &str) -> Result<Name, &'static str> {
-    String::from_utf8(unescape(text)?).map(Name::from).or(Err("a name is not UTF-8"))
+    String::from_utf8(unescape(text)?)
+        .map(Name::from)
+        .or(Err("a name is not UTF-8"))
 }
 
 fn unescape(text: &str) -> Result<Vec<u8>, &'static str> {

@@ -31,7 +31,9 @@ impl Amendments {
         if self.bytes == 0 {
             return &[];
         }
-        self.by_key.get(&entry_key(queue.0, message.0)[..]).map_or(&[], |value| value)
+        self.by_key
+            .get(&entry_key(queue.0, message.0)[..])
+            .map_or(&[], |value| value)
     }
 
     /// An empty value removes them.
@@ -42,7 +44,9 @@ impl Amendments {
         let key = entry_key(queue.0, message.0);
         let old = match value {
             [] => self.by_key.remove(&key[..]),
-            _ => self.by_key.insert(Bytes::copy_from_slice(&key), Bytes::copy_from_slice(value)),
+            _ => self
+                .by_key
+                .insert(Bytes::copy_from_slice(&key), Bytes::copy_from_slice(value)),
         };
         self.bytes = self.bytes + value.len() - old.map_or(0, |old| old.len());
     }
@@ -53,15 +57,24 @@ impl Amendments {
 
     pub fn add_failures(&mut self, queue: QueueId, message: MessageId, more: u32) {
         if more > 0 {
-            let failures = self.failures(queue, message).saturating_add(more).to_be_bytes();
-            self.set(queue, message, &[&failures, self.table(queue, message)].concat());
+            let failures = self
+                .failures(queue, message)
+                .saturating_add(more)
+                .to_be_bytes();
+            self.set(
+                queue,
+                message,
+                &[&failures, self.table(queue, message)].concat(),
+            );
         }
     }
 
     /// Adds or replaces annotations. False, without a change, if they would exceed a limit.
     pub fn merge(&mut self, queue: QueueId, message: MessageId, more: &Table) -> bool {
         let mut all = self.annotations(queue, message);
-        more.0.iter().for_each(|(name, value)| amend(&mut all, name, value.clone()));
+        more.0
+            .iter()
+            .for_each(|(name, value)| amend(&mut all, name, value.clone()));
         let mut value = self.failures(queue, message).to_be_bytes().to_vec();
         write_table(&mut value, &all);
         all.0.retain(|(name, _)| !is_hidden(name));
@@ -82,7 +95,14 @@ impl Amendments {
     /// The message with this entry's annotations among its headers.
     pub fn apply(&self, queue: QueueId, id: MessageId, mut message: Arc<Message>) -> Arc<Message> {
         for (name, value) in self.annotations(queue, id).0 {
-            amend(Arc::make_mut(&mut message).properties.headers.get_or_insert_default(), &name, value);
+            amend(
+                Arc::make_mut(&mut message)
+                    .properties
+                    .headers
+                    .get_or_insert_default(),
+                &name,
+                value,
+            );
         }
         message
     }
@@ -95,12 +115,16 @@ impl Amendments {
     }
 
     fn table(&self, queue: QueueId, message: MessageId) -> &[u8] {
-        self.get(queue, message).get(FAILURES_BYTES..).unwrap_or_default()
+        self.get(queue, message)
+            .get(FAILURES_BYTES..)
+            .unwrap_or_default()
     }
 }
 
 /// Sets a header, and forgets the type of its earlier value. A new type follows its value.
 fn amend(headers: &mut Table, name: &[u8], value: Value) {
-    headers.0.retain(|(other, _)| other.strip_prefix(TYPED.as_bytes()) != Some(name));
+    headers
+        .0
+        .retain(|(other, _)| other.strip_prefix(TYPED.as_bytes()) != Some(name));
     headers.set(name, value);
 }

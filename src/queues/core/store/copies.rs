@@ -42,12 +42,20 @@ impl Store {
     /// Takes the loaded copies, by the keys of their definitions, and restores the definitions that are lost.
     pub(super) fn restore_from(&mut self, copies: BTreeMap<Bytes, Bytes>) {
         for (key, value) in &copies {
-            if self.definition_offsets.get(key) < self.definition_offsets.get(&record::copy_key(key)) {
+            if self.definition_offsets.get(key)
+                < self.definition_offsets.get(&record::copy_key(key))
+            {
                 self.define(key.to_vec(), value.to_vec());
             }
         }
-        let stale = self.definitions.iter().filter(|(key, (value, _))| copies.get(*key) != Some(value));
-        self.uncopied = stale.map(|(key, _)| key.clone()).filter(|key| record::needs_copy(key)).collect();
+        let stale = self
+            .definitions
+            .iter()
+            .filter(|(key, (value, _))| copies.get(*key) != Some(value));
+        self.uncopied = stale
+            .map(|(key, _)| key.clone())
+            .filter(|key| record::needs_copy(key))
+            .collect();
         self.copied = copies.into_keys().collect();
     }
 }

@@ -14,13 +14,20 @@ pub(super) fn journal_bytes(key: &[u8], value: &[u8]) -> u64 {
 impl Store {
     /// Stores a definition, unless it is stored with this value.
     pub fn define(&mut self, key: Vec<u8>, value: Vec<u8>) {
-        if self.definitions.get(&key[..]).is_some_and(|(old, _)| *old == value) {
+        if self
+            .definitions
+            .get(&key[..])
+            .is_some_and(|(old, _)| *old == value)
+        {
             return;
         }
         let (key, value) = (Bytes::from(key), Bytes::from(value));
         self.write_definition(key.clone(), Some(value.clone()));
         self.definition_bytes += journal_bytes(&key, &value);
-        if let Some((old, _)) = self.definitions.insert(key.clone(), (value, self.journal.mark())) {
+        if let Some((old, _)) = self
+            .definitions
+            .insert(key.clone(), (value, self.journal.mark()))
+        {
             self.definition_bytes -= journal_bytes(&key, &old);
         }
     }
@@ -37,11 +44,16 @@ impl Store {
 
     /// The mark of a definition's last change. Who declares it again waits for this, and not for the writes of others.
     pub fn defined_at(&self, key: &[u8]) -> Mark {
-        self.definitions.get(key).map_or(Mark::default(), |(_, mark)| *mark)
+        self.definitions
+            .get(key)
+            .map_or(Mark::default(), |(_, mark)| *mark)
     }
 
     pub(super) fn write_definition(&mut self, key: Bytes, value: Option<Bytes>) {
-        let note = Note::Defined { key: key.clone(), exists: value.is_some() };
+        let note = Note::Defined {
+            key: key.clone(),
+            exists: value.is_some(),
+        };
         self.journal.write(Record { key, value }, Some(note));
     }
 }

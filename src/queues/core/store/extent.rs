@@ -35,7 +35,9 @@ impl Extent {
 
     /// The lowest pin, or the end.
     pub fn start(&self) -> i64 {
-        self.pins.first_key_value().map_or(self.end, |(at, word)| at << 6 | i64::from(word.trailing_zeros()))
+        self.pins.first_key_value().map_or(self.end, |(at, word)| {
+            at << 6 | i64::from(word.trailing_zeros())
+        })
     }
 
     pub fn end(&self) -> i64 {
@@ -48,7 +50,11 @@ impl Extent {
 
     /// Adds records at the end.
     pub fn grow(&mut self, offset: i64, count: u32, bytes: usize) {
-        if self.samples.back().is_none_or(|(_, before)| self.bytes - before >= SAMPLE_BYTES) {
+        if self
+            .samples
+            .back()
+            .is_none_or(|(_, before)| self.bytes - before >= SAMPLE_BYTES)
+        {
             self.samples.push_back((offset, self.bytes));
         }
         self.end = offset.saturating_add(count.into());
@@ -58,11 +64,25 @@ impl Extent {
     /// The bytes from the start to the end if nothing was compacted, and an offset about halfway.
     pub fn measure(&mut self) -> (u64, i64) {
         let start = self.start();
-        while self.samples.get(1).is_some_and(|(offset, _)| *offset <= start) {
+        while self
+            .samples
+            .get(1)
+            .is_some_and(|(offset, _)| *offset <= start)
+        {
             self.samples.pop_front();
         }
-        let length = self.samples.front().map_or(0, |(_, before)| self.bytes - before);
-        let middle = self.samples.partition_point(|(_, before)| *before < self.bytes - length / 2);
-        (length, self.samples.get(middle).map_or(self.end, |(offset, _)| *offset))
+        let length = self
+            .samples
+            .front()
+            .map_or(0, |(_, before)| self.bytes - before);
+        let middle = self
+            .samples
+            .partition_point(|(_, before)| *before < self.bytes - length / 2);
+        (
+            length,
+            self.samples
+                .get(middle)
+                .map_or(self.end, |(offset, _)| *offset),
+        )
     }
 }

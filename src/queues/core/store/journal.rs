@@ -140,7 +140,9 @@ impl Journal {
         }
         self.group_removals.clear();
         self.group_removals.shrink_to(64);
-        if self.open.bytes + group.iter().map(|(record, _)| size(record)).sum::<usize>() > BATCH_BYTES {
+        if self.open.bytes + group.iter().map(|(record, _)| size(record)).sum::<usize>()
+            > BATCH_BYTES
+        {
             self.seal();
         }
         for (record, note) in group.drain(..) {
@@ -240,7 +242,9 @@ impl Journal {
     /// Adds a note to the record that was just written, outside a group.
     pub(super) fn note(&mut self, note: Note) {
         debug_assert!(self.open.count > 0 && !self.is_in_group());
-        self.open.notes.push((self.open.count.saturating_sub(1), note));
+        self.open
+            .notes
+            .push((self.open.count.saturating_sub(1), note));
     }
 
     fn count(&mut self, record: &Record) {

@@ -36,7 +36,9 @@ impl Keyed for (Entry, i64) {
     }
 
     fn to_words(&self) -> Option<Words> {
-        self.0.to_words().map(|[a, b, c, d, e, _]| [a, b, c, d, e, self.1 as u64])
+        self.0
+            .to_words()
+            .map(|[a, b, c, d, e, _]| [a, b, c, d, e, self.1 as u64])
     }
 
     fn from_words(words: Words) -> Option<Self> {
@@ -45,13 +47,20 @@ impl Keyed for (Entry, i64) {
 }
 
 impl Store {
-    pub fn load(&mut self, loading: &mut Loading, offset: i64, record: &Record) -> Result<(), LoadError> {
+    pub fn load(
+        &mut self,
+        loading: &mut Loading,
+        offset: i64,
+        record: &Record,
+    ) -> Result<(), LoadError> {
         self.extent.grow(offset, 1, journal::size(record));
         match (Key::read(&record.key)?, &record.value) {
             (Key::Definition, value) => {
                 self.load_definition(loading, offset, &record.key, value.as_deref())?
             }
-            (Key::Content(id, 0), value) => self.load_content(loading, offset, id, value.as_ref())?,
+            (Key::Content(id, 0), value) => {
+                self.load_content(loading, offset, id, value.as_ref())?
+            }
             (Key::Content(id, piece), value) => {
                 self.journal.skip_ids(id.0);
                 match value {
@@ -62,8 +71,12 @@ impl Store {
             (Key::Entry(queue, id), value) => {
                 self.journal.skip_ids(queue.0.max(id.0));
                 let entries = loading.entries.entry(queue).or_default();
-                let read = value.as_ref().map(|value| record::read_entry(id, value)).transpose()?;
-                self.amendments.set(queue, id, read.map_or(&[], |(_, amendments)| amendments));
+                let read = value
+                    .as_ref()
+                    .map(|value| record::read_entry(id, value))
+                    .transpose()?;
+                self.amendments
+                    .set(queue, id, read.map_or(&[], |(_, amendments)| amendments));
                 match read {
                     Some((entry, _)) => entries.insert((entry, offset)),
                     None => drop(entries.remove(id.0)),
@@ -83,9 +96,9 @@ impl Store {
         let original = record::original_key(key);
         let Some(value) = value else {
             let old = self.definitions.remove_entry(key);
-            loading
-                .deleted
-                .extend(old.and_then(|(key, (value, _))| Definition::read(key, value).ok()?.queue()));
+            loading.deleted.extend(
+                old.and_then(|(key, (value, _))| Definition::read(key, value).ok()?.queue()),
+            );
             self.definition_offsets.remove(key);
             let original = original.as_deref().unwrap_or(key);
             if loading.copies.remove(original).is_some() {
@@ -98,7 +111,10 @@ impl Store {
         if let Some(original) = original {
             loading.copies.insert(original, record::original(value));
         } else {
-            self.definitions.insert(key.clone(), (Bytes::copy_from_slice(value), Mark::default()));
+            self.definitions.insert(
+                key.clone(),
+                (Bytes::copy_from_slice(value), Mark::default()),
+            );
         }
         self.definition_offsets.insert(key, offset);
         Ok(())
@@ -117,9 +133,19 @@ impl Store {
         let Some(value) = value else { return Ok(()) };
         let bytes = record::read_content_length(value)?;
         self.note_first_message(id, jobs::headers(value.clone()).as_ref());
-        let mut content = Content { id, offset, bytes, users: 0, moves: 0, message: None };
+        let mut content = Content {
+            id,
+            offset,
+            bytes,
+            users: 0,
+            moves: 0,
+            message: None,
+        };
         if record::pieces(bytes) == 1 && loading.memory + value.len() < self.cache_bytes_max {
-            content.message = Some(Arc::new(record::read_content(Bytes::copy_from_slice(value), None)?));
+            content.message = Some(Arc::new(record::read_content(
+                Bytes::copy_from_slice(value),
+                None,
+            )?));
             loading.memory += content.memory();
         }
         self.contents.insert(content);
@@ -137,18 +163,31 @@ impl Store {
 
     /// The queues that have messages, and whose deletion was not read. Each with its first message.
     pub fn loaded_queues(&self, loading: &Loading) -> Vec<(QueueId, MessageId)> {
-        let kept = loading.entries.iter().filter(|(queue, _)| !loading.deleted.contains(queue));
+        let kept = loading
+            .entries
+            .iter()
+            .filter(|(queue, _)| !loading.deleted.contains(queue));
         let first = |entries: &IdMap<(Entry, i64)>| {
-            entries.iter().map(|(entry, _)| entry.message).find(|id| self.contents.get(id.0).is_some())
+            entries
+                .iter()
+                .map(|(entry, _)| entry.message)
+                .find(|id| self.contents.get(id.0).is_some())
         };
-        kept.filter_map(|(queue, entries)| Some((*queue, first(entries)?))).collect()
+        kept.filter_map(|(queue, entries)| Some((*queue, first(entries)?)))
+            .collect()
     }
 
     /// Keeps the messages of a queue from expiring or dying. Without its definition they would go nowhere.
     pub fn preserve(&mut self, loading: &mut Loading, queue: QueueId) {
-        let Some(entries) = loading.entries.get_mut(&queue) else { return };
+        let Some(entries) = loading.entries.get_mut(&queue) else {
+            return;
+        };
         for (old, offset) in entries.drain() {
-            let entry = Entry { deadline: NEVER, death: None, ..old };
+            let entry = Entry {
+                deadline: NEVER,
+                death: None,
+                ..old
+            };
             if entry != old {
                 self.write_entry(queue, &entry);
             }
@@ -158,26 +197,46 @@ impl Store {
 
     /// The loaded definitions, in the order in which they are to be applied.
     pub fn loaded_definitions(&mut self, loading: &mut Loading) -> Vec<(Bytes, Bytes)> {
-        self.definition_offsets.values().for_each(|offset| self.extent.pin(*offset));
-        self.definition_bytes =
-            self.definitions.iter().map(|(key, (value, _))| journal_bytes(key, value)).sum();
+        self.definition_offsets
+            .values()
+            .for_each(|offset| self.extent.pin(*offset));
+        self.definition_bytes = self
+            .definitions
+            .iter()
+            .map(|(key, (value, _))| journal_bytes(key, value))
+            .sum();
         // Before the first write, since skipped ids count as committed.
-        let all = self.definitions.iter().map(|(key, (value, _))| (key, value)).chain(&loading.copies);
-        for (key, value) in all.filter(|(key, _)| matches!(key[0], record::EXCHANGE | record::QUEUE)) {
-            let queue = Definition::read(key.clone(), value.clone()).ok().and_then(|it| it.queue());
+        let all = self
+            .definitions
+            .iter()
+            .map(|(key, (value, _))| (key, value))
+            .chain(&loading.copies);
+        for (key, value) in
+            all.filter(|(key, _)| matches!(key[0], record::EXCHANGE | record::QUEUE))
+        {
+            let queue = Definition::read(key.clone(), value.clone())
+                .ok()
+                .and_then(|it| it.queue());
             self.journal.skip_ids(queue.map_or(0, |queue| queue.0));
         }
         self.restore_from(std::mem::take(&mut loading.copies));
         if let Some((_, found_at)) = &mut self.damage {
             *found_at = self.extent.bytes();
         }
-        self.definitions.iter().map(|(key, (value, _))| (key.clone(), value.clone())).collect()
+        self.definitions
+            .iter()
+            .map(|(key, (value, _))| (key.clone(), value.clone()))
+            .collect()
     }
 
     /// Ends loading. `add` gets each entry and whether it has its content, and returns false if the queue does not exist. What a
     /// crash has left over is deleted.
     pub fn loaded(&mut self, loading: Loading, mut add: impl FnMut(QueueId, Entry, bool) -> bool) {
-        let Loading { entries, mut pieces, .. } = loading;
+        let Loading {
+            entries,
+            mut pieces,
+            ..
+        } = loading;
         self.join_pieces(&mut pieces);
         for ((id, piece), offset) in pieces {
             self.delete_leftover(Key::Content(id, piece), offset);
@@ -235,7 +294,9 @@ impl Store {
             let id = content.id;
             let keys = (1..record::pieces(content.bytes)).map(|piece| (id, piece));
             if keys.clone().all(|key| pieces.contains_key(&key)) {
-                content.offset = keys.filter_map(|key| pieces.remove(&key)).fold(content.offset, i64::min);
+                content.offset = keys
+                    .filter_map(|key| pieces.remove(&key))
+                    .fold(content.offset, i64::min);
                 self.contents.insert(content);
             } else {
                 self.delete_leftover(Key::Content(id, 0), content.offset);

@@ -24,8 +24,14 @@ impl Store {
         self.note_first_message(id, message.properties.headers.as_ref());
         let (message, value) = self.detach(message);
         let offset = if is_stored { UNCOMMITTED } else { TRANSIENT };
-        let content =
-            Content { id, offset, bytes: value.len() as u32, users, moves: 0, message: Some(message) };
+        let content = Content {
+            id,
+            offset,
+            bytes: value.len() as u32,
+            users,
+            moves: 0,
+            message: Some(message),
+        };
         if is_stored {
             self.live_bytes += content.journal_bytes();
             self.write_content(id, value, Note::Placed(id));
@@ -50,15 +56,21 @@ impl Store {
     /// Writes a new or changed entry, if it is a stored one.
     pub fn write_entry(&mut self, queue: QueueId, entry: &Entry) {
         if entry.is_stored {
-            let key = self.journal.copy(&record::entry_key(queue.0, entry.message.0));
+            let key = self
+                .journal
+                .copy(&record::entry_key(queue.0, entry.message.0));
             let (value, length) = record::entry(entry);
             let value = Some(match self.amendments.get(queue, entry.message) {
                 [] => self.journal.copy(&value[..length]),
-                amendments => [&[record::AMENDED_ENTRY_VERSION], &value[1..], amendments].concat().into(),
+                amendments => [&[record::AMENDED_ENTRY_VERSION], &value[1..], amendments]
+                    .concat()
+                    .into(),
             });
             self.journal.write(Record { key, value }, None);
             if self.journal.is_committed(Self::mark_of(entry)) {
-                self.journal.removals.written(entry.message, self.journal.mark());
+                self.journal
+                    .removals
+                    .written(entry.message, self.journal.mark());
             }
         }
     }
@@ -66,14 +78,21 @@ impl Store {
     /// Writes that an entry has died, when its dead letter has to wait. That keeps a client's rejection, and its transaction whole.
     /// Other reasons arise again after a restart.
     pub fn write_death(&mut self, queue: QueueId, entry: Entry, death: Option<DeathReason>) {
-        if matches!(death, Some(DeathReason::Rejected | DeathReason::DeliveryLimit)) {
+        if matches!(
+            death,
+            Some(DeathReason::Rejected | DeathReason::DeliveryLimit)
+        ) {
             self.write_entry(queue, &Entry { death, ..entry });
         }
     }
 
     /// The mark for which a delivery of this entry waits.
     pub fn mark_of(entry: &Entry) -> Mark {
-        if entry.is_stored { Mark(entry.message.0) } else { Mark::default() }
+        if entry.is_stored {
+            Mark(entry.message.0)
+        } else {
+            Mark::default()
+        }
     }
 
     /// False if this entry's delivery would wait for a full disk, and hold up those behind it.
@@ -99,7 +118,8 @@ impl Store {
             } else {
                 self.free_old_places(id);
             }
-            self.journal.remove(Key::Entry(queue, id), is_moved.then_some(Note::Moved(id)));
+            self.journal
+                .remove(Key::Entry(queue, id), is_moved.then_some(Note::Moved(id)));
             if mutated(Mutation::SharedContentDeleted) {
                 self.journal.remove(Key::Content(id, 0), None);
             }
@@ -114,12 +134,14 @@ impl Store {
 
     /// True if the removals up to this mark are committed, in order or ahead of other records.
     pub fn is_removed(&self, mark: Mark) -> bool {
-        self.journal.is_committed(mark) || self.is_disk_full && self.journal.removals.is_stored(mark)
+        self.journal.is_committed(mark)
+            || self.is_disk_full && self.journal.removals.is_stored(mark)
     }
 
     /// The same without the removals that belong to a move.
     pub fn is_deleted(&self, mark: Mark) -> bool {
-        self.journal.is_committed(mark) || self.is_disk_full && self.journal.removals.have_overtaken(mark)
+        self.journal.is_committed(mark)
+            || self.is_disk_full && self.journal.removals.have_overtaken(mark)
     }
 
     pub fn has_removals(&self) -> bool {
@@ -127,7 +149,12 @@ impl Store {
     }
 
     pub fn next_removals(&mut self) -> Vec<Record> {
-        self.journal.removals.next_batch().into_iter().map(|key| self.journal.tombstone(key)).collect()
+        self.journal
+            .removals
+            .next_batch()
+            .into_iter()
+            .map(|key| self.journal.tombstone(key))
+            .collect()
     }
 
     pub fn removals_stored(&mut self) {
@@ -136,7 +163,9 @@ impl Store {
 
     /// Ends one use of a content.
     pub(super) fn release(&mut self, id: MessageId) {
-        let Some(content) = self.contents.get_mut(id.0) else { return };
+        let Some(content) = self.contents.get_mut(id.0) else {
+            return;
+        };
         content.users -= 1;
         self.users -= 1;
         if content.users > 0 {
@@ -155,7 +184,10 @@ impl Store {
         content.message = None;
         self.live_bytes -= content.journal_bytes();
         for piece in 0..record::pieces(content.bytes) {
-            self.journal.remove(Key::Content(id, piece), (piece == 0).then_some(Note::Freed(id)));
+            self.journal.remove(
+                Key::Content(id, piece),
+                (piece == 0).then_some(Note::Freed(id)),
+            );
         }
         self.free_early(id);
     }
@@ -163,7 +195,12 @@ impl Store {
     /// On a full disk, trimming does not wait for the tombstones. That is safe for a message that nothing replaces: if the
     /// server ends now, loading finds entries without a content, and drops them.
     pub(super) fn free_early(&mut self, id: MessageId) {
-        if self.is_disk_full && self.contents.get_mut(id.0).is_some_and(|it| it.users == 0 && it.moves == 0) {
+        if self.is_disk_full
+            && self
+                .contents
+                .get_mut(id.0)
+                .is_some_and(|it| it.users == 0 && it.moves == 0)
+        {
             self.free(id);
         }
     }
@@ -176,8 +213,13 @@ impl Store {
 
     pub fn set_disk_full(&mut self, is_full: bool) {
         self.is_disk_full = is_full;
-        let freed =
-            self.journal.notes().filter_map(|note| if let Note::Freed(id) = note { Some(*id) } else { None });
+        let freed = self.journal.notes().filter_map(|note| {
+            if let Note::Freed(id) = note {
+                Some(*id)
+            } else {
+                None
+            }
+        });
         for id in freed.collect::<Vec<_>>() {
             self.free_early(id);
         }
@@ -189,7 +231,9 @@ impl Store {
 
     /// The oldest batch that was taken is committed, from this offset on.
     pub fn committed(&mut self, base_offset: i64) {
-        let Some(batch) = self.journal.commit() else { return };
+        let Some(batch) = self.journal.commit() else {
+            return;
+        };
         self.forget_committed_moves();
         self.extent.grow(base_offset, batch.count, batch.bytes);
         for (index, note) in batch.notes {
@@ -215,7 +259,8 @@ impl Store {
                 Note::Defined { key, exists } => {
                     let old = if exists {
                         self.extent.pin(offset);
-                        self.uncopied.extend(record::needs_copy(&key).then(|| key.clone()));
+                        self.uncopied
+                            .extend(record::needs_copy(&key).then(|| key.clone()));
                         self.definition_offsets.insert(key, offset)
                     } else {
                         self.definition_offsets.remove(&key)
@@ -230,9 +275,13 @@ impl Store {
 
     /// A content that was written again keeps its old pin until `Note::Unpin`, since its entries follow it.
     fn place(&mut self, id: MessageId, offset: i64) {
-        let Some(content) = self.contents.get_mut(id.0) else { return };
+        let Some(content) = self.contents.get_mut(id.0) else {
+            return;
+        };
         self.extent.pin(offset);
-        if std::mem::replace(&mut content.offset, offset) == UNCOMMITTED && content.message.is_some() {
+        if std::mem::replace(&mut content.offset, offset) == UNCOMMITTED
+            && content.message.is_some()
+        {
             let memory = content.memory();
             self.cache(id, memory);
         }

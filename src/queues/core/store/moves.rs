@@ -14,12 +14,17 @@ use crate::{MessageId, Table, Value};
 impl Store {
     /// The mark from which this entry survives a crash, at some place.
     pub fn first_mark_of(&self, entry: &Entry) -> Mark {
-        self.old_places.get(&entry.message).map_or(Self::mark_of(entry), |places| Mark(places[0].1.0))
+        self.old_places
+            .get(&entry.message)
+            .map_or(Self::mark_of(entry), |places| Mark(places[0].1.0))
     }
 
     /// Notes when a job was added, if this is not its first message.
     pub(super) fn note_first_message(&mut self, id: MessageId, headers: Option<&Table>) {
-        if let Some(first) = headers.and_then(|all| all.get(jobs::ADDED)).and_then(Value::as_integer) {
+        if let Some(first) = headers
+            .and_then(|all| all.get(jobs::ADDED))
+            .and_then(Value::as_integer)
+        {
             self.first_messages.insert(id, (first as u64).min(id.0));
         }
     }
@@ -37,7 +42,11 @@ impl Store {
     pub(super) fn free_old_places(&mut self, id: MessageId) {
         for (queue, old) in self.old_places.remove(&id).unwrap_or_default() {
             self.journal.remove(Key::Entry(queue, old), None);
-            if let Some(content) = self.contents.get_mut(old.0).filter(|it| it.users == 0 && it.moves == 1) {
+            if let Some(content) = self
+                .contents
+                .get_mut(old.0)
+                .filter(|it| it.users == 0 && it.moves == 1)
+            {
                 content.moves = 0;
                 self.journal.removals.unbind(old);
                 for piece in 0..record::pieces(content.bytes) {

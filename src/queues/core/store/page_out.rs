@@ -14,22 +14,31 @@ const STEP_BYTES: usize = 1 << 20;
 impl Store {
     /// Pages out the oldest messages, if there are too many.
     pub fn page_out(&mut self) {
-        let kept = self.cache_bytes_max.saturating_mul(KEPT_CACHES).min(KEPT_BYTES_MAX);
+        let kept = self
+            .cache_bytes_max
+            .saturating_mul(KEPT_CACHES)
+            .min(KEPT_BYTES_MAX);
         while self.transient_bytes > kept && !self.is_disk_full {
             let mut bytes = 0;
-            let transient = self.contents.iter_from(self.paged_below).filter(|it| it.offset == TRANSIENT);
+            let transient = self
+                .contents
+                .iter_from(self.paged_below)
+                .filter(|it| it.offset == TRANSIENT);
             let step = transient.take_while(|content| {
                 let has_room = bytes < STEP_BYTES;
                 bytes += content.memory();
                 has_room
             });
-            let step = Vec::from_iter(step.filter_map(|content| Some((content.id, content.message?))));
+            let step =
+                Vec::from_iter(step.filter_map(|content| Some((content.id, content.message?))));
             if step.is_empty() {
                 return;
             }
             for (id, message) in step {
                 self.paged_below = id.0 + 1;
-                let Some(content) = self.contents.get_mut(id.0) else { continue };
+                let Some(content) = self.contents.get_mut(id.0) else {
+                    continue;
+                };
                 self.transient_bytes -= content.memory();
                 let value = record::content(&message, &mut self.scratch);
                 (content.offset, content.bytes) = (UNCOMMITTED, value.len() as u32);
@@ -39,7 +48,10 @@ impl Store {
                 self.journal.removals.written(id, self.journal.mark());
             }
             // Tells the next server that no entries follow: see `delete_leftover`.
-            self.write_definition(record::key(record::FORMAT, &[]).into(), Some(record::format().into()));
+            self.write_definition(
+                record::key(record::FORMAT, &[]).into(),
+                Some(record::format().into()),
+            );
         }
     }
 }

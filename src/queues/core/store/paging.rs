@@ -21,11 +21,19 @@ impl Store {
         let (cursor, result) = content.map_or((0, Some(Fetched::Lost)), |content| {
             content.users += 1;
             self.users += 1;
-            (content.offset, content.message.clone().map(Fetched::Message))
+            (
+                content.offset,
+                content.message.clone().map(Fetched::Message),
+            )
         });
         let wanted = self.wanted.entry(id).or_insert_with(|| {
             self.wanted_order.extend(result.is_none().then_some(id));
-            Wanted { leases: 0, cursor, pieces: SortedMap::new(), result }
+            Wanted {
+                leases: 0,
+                cursor,
+                pieces: SortedMap::new(),
+                result,
+            }
         });
         wanted.leases += 1;
     }
@@ -43,7 +51,9 @@ impl Store {
     }
 
     pub fn end_lease(&mut self, id: MessageId) {
-        let Some(wanted) = self.wanted.get_mut(&id) else { return };
+        let Some(wanted) = self.wanted.get_mut(&id) else {
+            return;
+        };
         wanted.leases -= 1;
         if wanted.leases == 0 {
             self.wanted.remove(&id);
@@ -53,20 +63,36 @@ impl Store {
     }
 
     pub fn wanted_offset(&self) -> Option<i64> {
-        let open = self.wanted_order.iter().filter_map(|id| self.wanted.get(id));
-        open.filter(|wanted| wanted.result.is_none()).map(|it| it.cursor).find(|at| *at < self.extent.end())
+        let open = self
+            .wanted_order
+            .iter()
+            .filter_map(|id| self.wanted.get(id));
+        open.filter(|wanted| wanted.result.is_none())
+            .map(|it| it.cursor)
+            .find(|at| *at < self.extent.end())
     }
 
     pub fn read(&mut self, offset: i64, record: &Record) {
-        let (Ok(Key::Content(id, piece)), Some(value)) = (Key::read(&record.key), &record.value) else {
+        let (Ok(Key::Content(id, piece)), Some(value)) = (Key::read(&record.key), &record.value)
+        else {
             return;
         };
-        let Some(content) = self.contents.get_mut(id.0).filter(|content| content.users > 0) else { return };
-        let wanted = self.wanted.get_mut(&id).filter(|wanted| wanted.result.is_none());
+        let Some(content) = self
+            .contents
+            .get_mut(id.0)
+            .filter(|content| content.users > 0)
+        else {
+            return;
+        };
+        let wanted = self
+            .wanted
+            .get_mut(&id)
+            .filter(|wanted| wanted.result.is_none());
         let count = record::pieces(content.bytes);
         // More would push out its own beginning, which is needed first, or what another reader is about to use.
         let has_room = self.ahead_bytes < self.cache_bytes_max / 3;
-        let is_ahead = has_room && count == 1 && content.message.is_none() && content.offset == offset;
+        let is_ahead =
+            has_room && count == 1 && content.message.is_none() && content.offset == offset;
         if piece >= count || wanted.is_none() && !is_ahead {
             return;
         }
@@ -80,7 +106,9 @@ impl Store {
                     if wanted.pieces.len() < count as usize {
                         return;
                     }
-                    whole = Vec::from_iter(std::mem::take(&mut wanted.pieces).into_values()).concat().into();
+                    whole = Vec::from_iter(std::mem::take(&mut wanted.pieces).into_values())
+                        .concat()
+                        .into();
                 }
                 let message = read(whole);
                 wanted.result = Some(message.clone().map_or(Fetched::Lost, Fetched::Message));
@@ -104,9 +132,13 @@ impl Store {
             if wanted.result.is_some() || !offsets.contains(&wanted.cursor) {
                 continue;
             }
-            let offset = self.contents.get_mut(id.0).map_or(0, |content| content.offset);
+            let offset = self
+                .contents
+                .get_mut(id.0)
+                .map_or(0, |content| content.offset);
             // A message can leave the cache when its first piece is committed, and its last one is not.
-            let is_at_end = offsets.end >= self.extent.end() && self.journal.uncommitted_bytes() == 0;
+            let is_at_end =
+                offsets.end >= self.extent.end() && self.journal.uncommitted_bytes() == 0;
             let has_more = !wanted.pieces.is_empty() && !is_at_end;
             if offset >= offsets.end || has_more || may_move {
                 wanted.cursor = offsets.end.max(offset);

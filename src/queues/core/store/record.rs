@@ -12,8 +12,8 @@ use crate::codec::{
 use crate::entry::{Entry, QueueId};
 use crate::parameter::{Parameter, ParameterKey};
 use crate::{
-    Binding, DeathReason, Destination, ExchangeSpec, Message, MessageId, Name, Permission, Policy, QueueSpec,
-    Table, User, VhostSpec,
+    Binding, DeathReason, Destination, ExchangeSpec, Message, MessageId, Name, Permission, Policy,
+    QueueSpec, Table, User, VhostSpec,
 };
 
 /// Versions stay below this. Text begins with a larger byte.
@@ -52,8 +52,9 @@ pub(crate) fn is_foreign(key: &Bytes, value: Option<&Bytes>) -> bool {
         Ok(Key::Definition) => Definition::is_valid(key.clone(), value),
         Ok(Key::Content(_, 0)) => read_content_length(&value)
             .is_ok_and(|length| pieces(length) > 1 || read_content(value.clone(), None).is_ok()),
-        Ok(Key::Entry(_, id)) => read_entry(id, &value)
-            .is_ok_and(|(read, amendments)| !amendments.is_empty() || entry(&read).1 == value.len()),
+        Ok(Key::Entry(_, id)) => read_entry(id, &value).is_ok_and(|(read, amendments)| {
+            !amendments.is_empty() || entry(&read).1 == value.len()
+        }),
         _ => true,
     };
     let is_newer = |value: &Bytes| match value.first() {
@@ -98,13 +99,17 @@ fn is_key(mut key: Bytes) -> Option<bool> {
     }
     if kind == BINDING {
         key.try_get_u8().ok()?;
-        read_short(&mut key).and_then(|_| read_table(&mut key)).ok()?;
+        read_short(&mut key)
+            .and_then(|_| read_table(&mut key))
+            .ok()?;
     }
     Some(key.len() == rest)
 }
 
 fn newer(what: String) -> LoadError {
-    LoadError(format!("a record has {what}, which this tabmq does not know; use a newer one"))
+    LoadError(format!(
+        "a record has {what}, which this tabmq does not know; use a newer one"
+    ))
 }
 
 /// Reads the first byte of a value.
@@ -149,16 +154,25 @@ pub(crate) fn read_content_length(mut piece: &[u8]) -> Result<u32, LoadError> {
     let rest = piece.len();
     let length = piece.try_get_u32()?;
     let is_whole = rest + 1 == PIECE_BYTES.min(length as usize);
-    if is_whole { Ok(length) } else { Err(DecodeError::Cut.into()) }
+    if is_whole {
+        Ok(length)
+    } else {
+        Err(DecodeError::Cut.into())
+    }
 }
 
 /// The message shares the buffer of `value`. A caller that knows the exchange saves an allocation.
-pub(crate) fn read_content(mut value: Bytes, exchange: Option<&Name>) -> Result<Message, LoadError> {
+pub(crate) fn read_content(
+    mut value: Bytes,
+    exchange: Option<&Name>,
+) -> Result<Message, LoadError> {
     read_version(&mut value)?;
     value.try_get_u32()?;
     let name = read_short(&mut value)?;
     Ok(Message {
-        exchange: exchange.cloned().unwrap_or_else(|| String::from_utf8_lossy(&name).into()),
+        exchange: exchange
+            .cloned()
+            .unwrap_or_else(|| String::from_utf8_lossy(&name).into()),
         routing_key: read_short(&mut value)?,
         properties: read_properties(&mut value)?,
         body: value,
@@ -167,8 +181,11 @@ pub(crate) fn read_content(mut value: Bytes, exchange: Option<&Name>) -> Result<
 
 /// The value is the first so many bytes.
 pub(crate) fn entry(entry: &Entry) -> ([u8; 27], usize) {
-    let (version, length) =
-        if entry.is_jms || entry.group != 0 { (JMS_ENTRY_VERSION, 27) } else { (VERSION, 19) };
+    let (version, length) = if entry.is_jms || entry.group != 0 {
+        (JMS_ENTRY_VERSION, 27)
+    } else {
+        (VERSION, 19)
+    };
     let mut value = [version; 27];
     let mut to = &mut value[1..];
     let death = match entry.death {
@@ -177,7 +194,10 @@ pub(crate) fn entry(entry: &Entry) -> ([u8; 27], usize) {
         Some(_) => 4,
     };
     to.put_u8(
-        u8::from(entry.has_died) | u8::from(entry.has_one_key) << 1 | death | u8::from(entry.is_jms) << 4,
+        u8::from(entry.has_died)
+            | u8::from(entry.has_one_key) << 1
+            | death
+            | u8::from(entry.is_jms) << 4,
     );
     to.put_u8(entry.level);
     to.put_u32(entry.body_bytes);
@@ -188,7 +208,10 @@ pub(crate) fn entry(entry: &Entry) -> ([u8; 27], usize) {
 }
 
 /// The journal does not know who has seen a message, so each counts as redelivered. Also returns its amendments.
-pub(crate) fn read_entry(message: MessageId, mut value: &[u8]) -> Result<(Entry, &[u8]), LoadError> {
+pub(crate) fn read_entry(
+    message: MessageId,
+    mut value: &[u8],
+) -> Result<(Entry, &[u8]), LoadError> {
     let is_amended = value.first() == Some(&AMENDED_ENTRY_VERSION);
     let has_group = is_amended || value.first() == Some(&JMS_ENTRY_VERSION);
     if has_group {
@@ -222,12 +245,15 @@ pub(crate) fn read_entry(message: MessageId, mut value: &[u8]) -> Result<(Entry,
 }
 
 fn are_amendments(value: &[u8]) -> bool {
-    let Some(mut table) = value.get(FAILURES_BYTES..).map(Bytes::copy_from_slice) else { return false };
+    let Some(mut table) = value.get(FAILURES_BYTES..).map(Bytes::copy_from_slice) else {
+        return false;
+    };
     table.is_empty() || read_table(&mut table).is_ok() && table.is_empty()
 }
 
 pub(crate) fn binding_key(vhost: &str, source: &str, binding: &Binding) -> Vec<u8> {
-    let (Destination::Queue(destination) | Destination::Exchange(destination)) = &binding.destination;
+    let (Destination::Queue(destination) | Destination::Exchange(destination)) =
+        &binding.destination;
     let mut key = key(BINDING, &[vhost, source, destination]);
     key.put_u8(matches!(binding.destination, Destination::Exchange(_)).into());
     write_short(&mut key, &binding.key);
@@ -249,7 +275,9 @@ fn nothing() -> Vec<u8> {
 }
 
 pub(crate) fn binding(rank: Option<u64>) -> Vec<u8> {
-    rank.map_or_else(nothing, |rank| [&[RANKED_BINDING_VERSION][..], &rank.to_be_bytes()].concat())
+    rank.map_or_else(nothing, |rank| {
+        [&[RANKED_BINDING_VERSION][..], &rank.to_be_bytes()].concat()
+    })
 }
 
 pub(crate) fn parameter(parameter: &Parameter) -> Vec<u8> {
@@ -262,7 +290,11 @@ pub(crate) fn parameter(parameter: &Parameter) -> Vec<u8> {
 }
 
 pub(crate) fn policy(policy: &Policy) -> Vec<u8> {
-    let mut to = vec![if policy.has_old_rules { OLD_RULES_POLICY_VERSION } else { VERSION }];
+    let mut to = vec![if policy.has_old_rules {
+        OLD_RULES_POLICY_VERSION
+    } else {
+        VERSION
+    }];
     write_long(&mut to, policy.pattern().as_bytes());
     write_short(&mut to, policy.apply_to.as_bytes());
     to.put_i64(policy.priority);
@@ -282,16 +314,55 @@ pub(crate) fn exchange(spec: &ExchangeSpec, delayed: Option<QueueId>) -> Vec<u8>
 /// A definition that was read.
 #[derive(Debug)]
 pub(crate) enum Definition {
-    Vhost { name: Name, spec: VhostSpec },
-    User { name: Name, user: User },
-    Permission { vhost: Name, user: Name, permission: Permission },
-    Policy { vhost: Name, name: Name, policy: Policy },
-    Exchange { vhost: Name, name: Name, spec: ExchangeSpec, delayed: QueueId },
-    Queue { vhost: Name, name: Name, id: QueueId, spec: QueueSpec, owns_topic: bool, is_separate: bool },
-    Binding { vhost: Name, source: Name, binding: Binding, rank: Option<u64> },
-    Position { queue: QueueId, partition: i32, offset: i64, topic_id: u128 },
+    Vhost {
+        name: Name,
+        spec: VhostSpec,
+    },
+    User {
+        name: Name,
+        user: User,
+    },
+    Permission {
+        vhost: Name,
+        user: Name,
+        permission: Permission,
+    },
+    Policy {
+        vhost: Name,
+        name: Name,
+        policy: Policy,
+    },
+    Exchange {
+        vhost: Name,
+        name: Name,
+        spec: ExchangeSpec,
+        delayed: QueueId,
+    },
+    Queue {
+        vhost: Name,
+        name: Name,
+        id: QueueId,
+        spec: QueueSpec,
+        owns_topic: bool,
+        is_separate: bool,
+    },
+    Binding {
+        vhost: Name,
+        source: Name,
+        binding: Binding,
+        rank: Option<u64>,
+    },
+    Position {
+        queue: QueueId,
+        partition: i32,
+        offset: i64,
+        topic_id: u128,
+    },
     Format,
-    Parameter { key: ParameterKey, parameter: Parameter },
+    Parameter {
+        key: ParameterKey,
+        parameter: Parameter,
+    },
 }
 
 impl Definition {
@@ -301,7 +372,9 @@ impl Definition {
 
     fn is_valid(key: Bytes, mut value: Bytes) -> bool {
         let is_read = Self::read_from(&mut key.clone(), &mut value).is_ok();
-        let Some(original) = original_key(&key) else { return is_read && value.is_empty() };
+        let Some(original) = original_key(&key) else {
+            return is_read && value.is_empty();
+        };
         is_read && Self::is_valid(original, value)
     }
 
@@ -319,34 +392,88 @@ impl Definition {
             VHOST => {
                 let (description, tags, kind) = (long(value)?, list(value)?, short(value)?);
                 let default_queue_type = (!kind.is_empty()).then(|| kind.to_string());
-                Self::Vhost { name: short(key)?, spec: VhostSpec { description, tags, default_queue_type } }
+                Self::Vhost {
+                    name: short(key)?,
+                    spec: VhostSpec {
+                        description,
+                        tags,
+                        default_queue_type,
+                    },
+                }
             }
             USER => {
-                let hashing = if value.try_get_u8()? == 0 { Hashing::Sha256 } else { Hashing::Sha512 };
-                let user = User { hashing, password_hash: read_long(value)?.into(), tags: list(value)? };
-                Self::User { name: short(key)?, user }
+                let hashing = if value.try_get_u8()? == 0 {
+                    Hashing::Sha256
+                } else {
+                    Hashing::Sha512
+                };
+                let user = User {
+                    hashing,
+                    password_hash: read_long(value)?.into(),
+                    tags: list(value)?,
+                };
+                Self::User {
+                    name: short(key)?,
+                    user,
+                }
             }
             PERMISSION => {
                 let permission = Permission::new(&long(value)?, &long(value)?, &long(value)?)?;
-                Self::Permission { vhost: short(key)?, user: short(key)?, permission }
+                Self::Permission {
+                    vhost: short(key)?,
+                    user: short(key)?,
+                    permission,
+                }
             }
             POLICY => {
-                let mut policy =
-                    Policy::new(&long(value)?, &short(value)?, value.try_get_i64()?, read_table(value)?)?;
+                let mut policy = Policy::new(
+                    &long(value)?,
+                    &short(value)?,
+                    value.try_get_i64()?,
+                    read_table(value)?,
+                )?;
                 policy.has_old_rules = version == OLD_RULES_POLICY_VERSION;
-                Self::Policy { vhost: short(key)?, name: short(key)?, policy }
+                Self::Policy {
+                    vhost: short(key)?,
+                    name: short(key)?,
+                    policy,
+                }
             }
             EXCHANGE => {
                 let (vhost, name, id, [auto_delete, internal]) = read_head(key, value)?;
                 let (kind, arguments) = (short(value)?.to_string(), read_table(value)?);
-                let spec = ExchangeSpec { kind, durable: true, auto_delete, internal, arguments };
-                Self::Exchange { vhost, name, spec, delayed: QueueId(id) }
+                let spec = ExchangeSpec {
+                    kind,
+                    durable: true,
+                    auto_delete,
+                    internal,
+                    arguments,
+                };
+                Self::Exchange {
+                    vhost,
+                    name,
+                    spec,
+                    delayed: QueueId(id),
+                }
             }
             QUEUE => {
                 let (vhost, name, id, [auto_delete, owns_topic]) = read_head(key, value)?;
-                let (arguments, is_separate) = (read_table(value)?, version == SEPARATE_STREAM_VERSION);
-                let spec = QueueSpec { durable: true, exclusive: false, auto_delete, arguments };
-                Self::Queue { vhost, name, id: QueueId(id), spec, owns_topic, is_separate }
+                let (arguments, is_separate) =
+                    (read_table(value)?, version == SEPARATE_STREAM_VERSION);
+                let spec = QueueSpec {
+                    durable: true,
+                    exclusive: false,
+                    auto_delete,
+                    arguments,
+                };
+                Self::Queue {
+                    vhost,
+                    name,
+                    id: QueueId(id),
+                    spec,
+                    owns_topic,
+                    is_separate,
+                }
             }
             BINDING => {
                 let (vhost, source, name) = (short(key)?, short(key)?, short(key)?);
@@ -355,18 +482,41 @@ impl Definition {
                 } else {
                     Destination::Exchange(name)
                 };
-                let binding = Binding { destination, key: read_short(key)?, arguments: read_table(key)? };
-                let rank = (version == RANKED_BINDING_VERSION).then(|| read_id(value)).transpose()?;
-                Self::Binding { vhost, source, binding, rank }
+                let binding = Binding {
+                    destination,
+                    key: read_short(key)?,
+                    arguments: read_table(key)?,
+                };
+                let rank = (version == RANKED_BINDING_VERSION)
+                    .then(|| read_id(value))
+                    .transpose()?;
+                Self::Binding {
+                    vhost,
+                    source,
+                    binding,
+                    rank,
+                }
             }
             POSITION => {
                 let (queue, (offset, topic_id)) = (QueueId(read_id(key)?), read_position(value)?);
-                Self::Position { queue, partition: key.try_get_i32()?, offset, topic_id }
+                Self::Position {
+                    queue,
+                    partition: key.try_get_i32()?,
+                    offset,
+                    topic_id,
+                }
             }
             PARAMETER => {
                 let (key, names, value) = read_parameter(key, value)?;
                 let [author, queue] = names.map(|name| Some(name).filter(|it| !it.is_empty()));
-                Self::Parameter { key, parameter: Parameter { value, author, queue } }
+                Self::Parameter {
+                    key,
+                    parameter: Parameter {
+                        value,
+                        author,
+                        queue,
+                    },
+                }
             }
             _ => Self::Format,
         })

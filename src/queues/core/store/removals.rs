@@ -49,15 +49,23 @@ impl Removals {
     /// True if an uncommitted value could bring this entry back.
     pub fn is_rewritten(&self, key: Key) -> bool {
         let Key::Entry(_, id) = key else { return false };
-        self.changes.get(&id).is_some_and(|changes| changes.written > self.committed)
+        self.changes
+            .get(&id)
+            .is_some_and(|changes| changes.written > self.committed)
     }
 
     /// Adds tombstones that are written together.
     pub fn add(&mut self, tombstones: &[(Mark, Key)]) {
         for &(mark, key) in tombstones {
-            let (Key::Content(id, _) | Key::Entry(_, id)) = key else { continue };
+            let (Key::Content(id, _) | Key::Entry(_, id)) = key else {
+                continue;
+            };
             let Changes { written, moved } = self.changes.get(&id).copied().unwrap_or_default();
-            let earliest = if matches!(key, Key::Content(..)) { moved.max(Mark(id.0)) } else { Mark(id.0) };
+            let earliest = if matches!(key, Key::Content(..)) {
+                moved.max(Mark(id.0))
+            } else {
+                Mark(id.0)
+            };
             if earliest <= self.committed {
                 self.ready.push_back((tombstones[0].0, key));
             }
@@ -69,7 +77,8 @@ impl Removals {
 
     /// Notes the tombstones of a group that must keep its place. `end` is the group's last mark.
     pub fn bind(&mut self, tombstones: &[(Mark, Key)], end: Mark) {
-        self.bound.extend(tombstones.first().map(|(first, _)| *first..=end));
+        self.bound
+            .extend(tombstones.first().map(|(first, _)| *first..=end));
         for (_, key) in tombstones {
             if let Key::Entry(_, id) = key {
                 self.changes.entry(*id).or_default().moved = end;
@@ -79,21 +88,32 @@ impl Removals {
 
     /// What has replaced this message is deleted too.
     pub fn unbind(&mut self, id: MessageId) {
-        self.changes.entry(id).and_modify(|changes| changes.moved = Mark::default());
+        self.changes
+            .entry(id)
+            .and_modify(|changes| changes.moved = Mark::default());
     }
 
     /// The journal is committed up to this mark.
     pub fn commit(&mut self, mark: Mark) {
         self.committed = mark;
         while self.ready.pop_front_if(|(own, _)| *own <= mark).is_some() {}
-        while self.bound.pop_front_if(|group| *group.end() <= mark).is_some() {}
-        while let Some(first) = self.waiting.first_entry().filter(|first| first.key().0 <= mark) {
+        while self
+            .bound
+            .pop_front_if(|group| *group.end() <= mark)
+            .is_some()
+        {}
+        while let Some(first) = self
+            .waiting
+            .first_entry()
+            .filter(|first| first.key().0 <= mark)
+        {
             self.due.insert(first.key().1, first.remove());
         }
         while let Some(first) = self.due.first_entry().filter(|first| *first.key() <= mark) {
             first.remove();
         }
-        self.changes.retain(|_, changes| changes.written.max(changes.moved) > mark);
+        self.changes
+            .retain(|_, changes| changes.written.max(changes.moved) > mark);
         if self.ready.is_empty() {
             self.ready.shrink_to(BATCH_COUNT);
         }
@@ -105,8 +125,17 @@ impl Removals {
 
     /// The next batch. Its tombstones stay until `stored`.
     pub fn next_batch(&mut self) -> Vec<Key> {
-        let last = self.ready.get(BATCH_COUNT - 1).or(self.ready.back()).map_or(Mark::default(), |it| it.0);
-        let mut keys = Vec::from_iter(self.ready.iter().take_while(|it| it.0 <= last).map(|it| it.1));
+        let last = self
+            .ready
+            .get(BATCH_COUNT - 1)
+            .or(self.ready.back())
+            .map_or(Mark::default(), |it| it.0);
+        let mut keys = Vec::from_iter(
+            self.ready
+                .iter()
+                .take_while(|it| it.0 <= last)
+                .map(|it| it.1),
+        );
         let due = self.due.iter().take(BATCH_COUNT.saturating_sub(keys.len()));
         keys.extend(due.clone().map(|(_, key)| *key));
         self.taken = (last, due.map(|(mark, _)| *mark).collect());
@@ -129,7 +158,9 @@ impl Removals {
 
     /// True if the tombstone with this mark is stored, and the earlier ones that may overtake.
     pub fn is_stored(&self, mark: Mark) -> bool {
-        let group = self.bound.get(self.bound.partition_point(|group| *group.end() < mark));
+        let group = self
+            .bound
+            .get(self.bound.partition_point(|group| *group.end() < mark));
         self.have_overtaken(mark) && group.is_none_or(|it| !it.contains(&mark))
     }
 }

@@ -23,10 +23,14 @@ impl Store {
     /// consumers could free nothing behind them.
     pub fn rewrite_definitions(&mut self) {
         let (bytes_then, mark) = self.definitions_written;
-        let is_due = self.extent.bytes() - bytes_then > DEFINITIONS_AFTER_BYTES + 16 * self.definition_bytes;
+        let is_due =
+            self.extent.bytes() - bytes_then > DEFINITIONS_AFTER_BYTES + 16 * self.definition_bytes;
         if is_due && !self.awaits_copies && self.journal.is_committed(mark) {
-            let all =
-                Vec::from_iter(self.definitions.iter().map(|(key, (value, _))| (key.clone(), value.clone())));
+            let all = Vec::from_iter(
+                self.definitions
+                    .iter()
+                    .map(|(key, (value, _))| (key.clone(), value.clone())),
+            );
             for (key, value) in all {
                 self.write_definition(key, Some(value));
             }
@@ -37,8 +41,9 @@ impl Store {
 
     /// If the journal is mostly dead, the offset before which messages are to be written again.
     pub fn rewrite_horizon(&mut self) -> Option<i64> {
-        if let Some((end, _)) =
-            self.damage.take_if(|(_, then)| self.extent.bytes() - *then > DAMAGE_AFTER_BYTES)
+        if let Some((end, _)) = self
+            .damage
+            .take_if(|(_, then)| self.extent.bytes() - *then > DAMAGE_AFTER_BYTES)
         {
             return Some(end);
         }
@@ -47,13 +52,18 @@ impl Store {
         // The definitions alone hold up to 17 times their bytes.
         let live = self.live_bytes + entry_bytes + 5 * self.definition_bytes;
         // A search costs as much as there are messages, so as much must be written between two.
-        let is_rested = self.extent.bytes() - self.messages_checked > live + MESSAGES_AFTER_BYTES / 4;
+        let is_rested =
+            self.extent.bytes() - self.messages_checked > live + MESSAGES_AFTER_BYTES / 4;
         // Or the live bytes must have halved, since acks write little.
         let has_shrunk = 2 * live < self.live_checked;
         ((is_rested || has_shrunk) && length > 4 * live + MESSAGES_AFTER_BYTES).then(|| {
             (self.messages_checked, self.live_checked) = (self.extent.bytes(), live);
             // Not only the older half, if nearly all is dead: nothing more may be written for long.
-            if length > 8 * live + 8 * MESSAGES_AFTER_BYTES { self.extent.end() } else { middle }
+            if length > 8 * live + 8 * MESSAGES_AFTER_BYTES {
+                self.extent.end()
+            } else {
+                middle
+            }
         })
     }
 
@@ -77,8 +87,10 @@ impl Store {
     /// Leases the next messages, from this id on, that lie before the horizon.
     pub fn lease_old(&mut self, from: MessageId, horizon: i64) -> Vec<MessageId> {
         let mut bytes = 0;
-        let old =
-            self.contents.iter_from(from.0).filter(|it| it.users > 0 && (0..horizon).contains(&it.offset));
+        let old = self
+            .contents
+            .iter_from(from.0)
+            .filter(|it| it.users > 0 && (0..horizon).contains(&it.offset));
         let step = old.take(STEP.0).take_while(|content| {
             let has_room = bytes < STEP.1;
             bytes += content.journal_bytes() + ENTRY_BYTES * u64::from(content.users);
@@ -91,7 +103,9 @@ impl Store {
 
     /// Writes a message and its entries again, unless it has other users than these: an entry that is about to die, or a lease.
     pub fn rewrite(&mut self, id: MessageId, message: &Message, entries: &[(QueueId, Entry)]) {
-        let Some(content) = self.contents.get_mut(id.0) else { return };
+        let Some(content) = self.contents.get_mut(id.0) else {
+            return;
+        };
         if entries.is_empty() || content.users as usize != entries.len() {
             return;
         }
@@ -99,7 +113,9 @@ impl Store {
         let value = record::content(message, &mut self.scratch);
         self.write_content(id, value, Note::Placed(id));
         self.journal.removals.written(id, self.journal.mark());
-        entries.iter().for_each(|(queue, entry)| self.write_entry(*queue, entry));
+        entries
+            .iter()
+            .for_each(|(queue, entry)| self.write_entry(*queue, entry));
         self.journal.note(Note::Unpin(old));
         self.rewritten = self.journal.mark();
     }

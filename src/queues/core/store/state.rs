@@ -43,13 +43,37 @@ impl Keyed for Content {
     }
 
     fn to_words(&self) -> Option<Words> {
-        let Self { id, offset, bytes, users, moves, message: None } = *self else { return None };
-        Some([id.0, offset as u64, bytes.into(), users.into(), moves.into(), 0])
+        let Self {
+            id,
+            offset,
+            bytes,
+            users,
+            moves,
+            message: None,
+        } = *self
+        else {
+            return None;
+        };
+        Some([
+            id.0,
+            offset as u64,
+            bytes.into(),
+            users.into(),
+            moves.into(),
+            0,
+        ])
     }
 
     fn from_words([id, offset, bytes, users, moves, _]: Words) -> Option<Self> {
         let (bytes, users, moves) = (bytes as u32, users as u32, moves as u32);
-        Some(Self { id: MessageId(id), offset: offset as i64, bytes, users, moves, message: None })
+        Some(Self {
+            id: MessageId(id),
+            offset: offset as i64,
+            bytes,
+            users,
+            moves,
+            message: None,
+        })
     }
 }
 
@@ -57,7 +81,11 @@ impl Content {
     /// About what it takes in memory now. The same on each platform, so that a simulation is.
     pub fn memory(&self) -> usize {
         self.message.as_ref().map_or(0, |message| {
-            let headers = message.properties.headers.as_ref().map_or(0, |headers| headers.0.len());
+            let headers = message
+                .properties
+                .headers
+                .as_ref()
+                .map_or(0, |headers| headers.0.len());
             self.bytes as usize + 320 + 48 * headers
         })
     }
@@ -152,7 +180,10 @@ pub(crate) struct Store {
 
 impl Store {
     pub fn new(cache_bytes_max: usize) -> Self {
-        Self { cache_bytes_max, ..Self::default() }
+        Self {
+            cache_bytes_max,
+            ..Self::default()
+        }
     }
 
     pub fn is_disk_full(&self) -> bool {
@@ -178,7 +209,9 @@ impl Store {
 
     /// The offset of a content's first record, and the length of its whole value.
     pub fn place_of(&self, id: MessageId) -> Option<(i64, u32)> {
-        self.contents.get(id.0).map(|content| (content.offset, content.bytes))
+        self.contents
+            .get(id.0)
+            .map(|content| (content.offset, content.bytes))
     }
 
     /// Counts a committed content that is in memory, and makes room by dropping those that came first.
@@ -189,7 +222,10 @@ impl Store {
         while self.cache_bytes > self.cache_bytes_max
             && let Some(oldest) = self.cache_order.pop_front()
         {
-            if let Some(content) = self.contents.get_mut(oldest.0).filter(|content| content.message.is_some())
+            if let Some(content) = self
+                .contents
+                .get_mut(oldest.0)
+                .filter(|content| content.message.is_some())
             {
                 self.cache_bytes -= content.memory();
                 self.cache_count -= 1;
@@ -198,8 +234,11 @@ impl Store {
         }
         if self.cache_order.len() > 4 * self.cache_count + 256 {
             let contents = &self.contents;
-            self.cache_order
-                .retain(|id| contents.get_unpacked(id.0).is_some_and(|content| content.message.is_some()));
+            self.cache_order.retain(|id| {
+                contents
+                    .get_unpacked(id.0)
+                    .is_some_and(|content| content.message.is_some())
+            });
         }
     }
 }

@@ -26,12 +26,21 @@ pub(crate) struct Appends(VecDeque<Append>);
 
 impl Appends {
     pub fn begin(&mut self, stream: QueueId, id: MessageId, message: &Message) {
-        self.add(Append { stream, message: id, fingerprint: fingerprint(message), position: None });
+        self.add(Append {
+            stream,
+            message: id,
+            fingerprint: fingerprint(message),
+            position: None,
+        });
     }
 
     /// `None` if the topic has refused it.
     pub fn end(&mut self, stream: QueueId, message: MessageId, position: Option<(i32, i64)>) {
-        let Some(index) = self.0.iter().rposition(|it| it.stream == stream && it.message == message) else {
+        let Some(index) = self
+            .0
+            .iter()
+            .rposition(|it| it.stream == stream && it.message == message)
+        else {
             return;
         };
         match position {
@@ -50,15 +59,27 @@ impl Appends {
     ) -> MessageId {
         let (position, fingerprint) = (Some(position), fingerprint(message));
         let is_like = |it: &Append| it.stream == stream && it.fingerprint == fingerprint;
-        let known = self.0.iter().rposition(|it| it.position == position && is_like(it));
+        let known = self
+            .0
+            .iter()
+            .rposition(|it| it.position == position && is_like(it));
         // A reader can have the record before the producer has its answer.
-        match known.or_else(|| self.0.iter().position(|it| it.position.is_none() && is_like(it))) {
+        match known.or_else(|| {
+            self.0
+                .iter()
+                .position(|it| it.position.is_none() && is_like(it))
+        }) {
             Some(index) => {
                 self.0[index].position = position;
                 self.0[index].message
             }
             None => {
-                self.add(Append { stream, message: new, fingerprint, position });
+                self.add(Append {
+                    stream,
+                    message: new,
+                    fingerprint,
+                    position,
+                });
                 new
             }
         }

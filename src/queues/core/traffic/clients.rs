@@ -109,7 +109,11 @@ impl Party {
         let given = given.filter(|name| !name.is_empty() && !name.starts_with("ID:"));
         Self {
             connection: client.protocol.map_or(MANAGEMENT, |_| connection),
-            name: given.unwrap_or(&client.name).chars().take(NAME_CHARS_MAX).collect(),
+            name: given
+                .unwrap_or(&client.name)
+                .chars()
+                .take(NAME_CHARS_MAX)
+                .collect(),
             is_named: given.is_some(),
             protocol: client.protocol,
             is_jms: client.properties.get(CLIENT_ID).is_some(),
@@ -122,7 +126,14 @@ impl ClientTraffic {
     /// True for its first publishes in each second, which are recorded however busy the other clients are.
     pub(crate) fn takes_share(&mut self, now: Instant) -> bool {
         let (second, taken) = self.share;
-        self.share = (now.0 / 1000, if second == now.0 / 1000 { taken.saturating_add(1) } else { 1 });
+        self.share = (
+            now.0 / 1000,
+            if second == now.0 / 1000 {
+                taken.saturating_add(1)
+            } else {
+                1
+            },
+        );
         self.share.1 <= SHARE
     }
 }
@@ -166,17 +177,23 @@ impl Clients {
             self.closed.retain(|other| *other != connection);
         }
         count(&mut traffic.counts);
-        let is_jms = client.protocol.map_or(place.is_jms, |_| traffic.party.is_jms);
+        let is_jms = client
+            .protocol
+            .map_or(place.is_jms, |_| traffic.party.is_jms);
         count(&mut self.totals[usize::from(is_jms)]);
-        let is_meant =
-            |flow: &Flow| flow.exchange.as_ref() == place.exchange && flow.name.as_bytes() == place.name;
+        let is_meant = |flow: &Flow| {
+            flow.exchange.as_ref() == place.exchange && flow.name.as_bytes() == place.name
+        };
         if let Some(flow) = traffic.flows.iter_mut().find(|flow| is_meant(flow)) {
             count(&mut flow.counts);
         } else if traffic.flows.len() < FLOWS_MAX
             && let Ok(name) = std::str::from_utf8(place.name)
         {
-            let mut flow =
-                Flow { exchange: place.exchange.cloned(), name: name.into(), counts: Counts::default() };
+            let mut flow = Flow {
+                exchange: place.exchange.cloned(),
+                name: name.into(),
+                counts: Counts::default(),
+            };
             count(&mut flow.counts);
             traffic.flows.push(flow);
         }
@@ -184,7 +201,13 @@ impl Clients {
     }
 
     pub(crate) fn close(&mut self, now: Instant, connection: ConnectionId) {
-        let Some(traffic) = self.all.get_mut(&connection).filter(|it| it.closed_at.is_none()) else { return };
+        let Some(traffic) = self
+            .all
+            .get_mut(&connection)
+            .filter(|it| it.closed_at.is_none())
+        else {
+            return;
+        };
         traffic.closed_at = Some(now);
         self.closed.push_back(connection);
         if self.closed.len() > CLOSED_MAX

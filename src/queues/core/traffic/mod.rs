@@ -139,12 +139,21 @@ impl Recording {
 
     /// Adds a step, if the message is recorded.
     pub(crate) fn step(&mut self, id: MessageId, queue: Option<&Name>, kind: StepKind) {
-        let step = Step { at: self.date, queue: queue.cloned(), kind };
+        let step = Step {
+            at: self.date,
+            queue: queue.cloned(),
+            kind,
+        };
         self.change(id, |recorded| recorded.push(step));
     }
 
     pub(crate) fn change(&mut self, id: MessageId, change: impl FnOnce(&mut Recorded)) {
-        let Some(recorded) = self.index_of(id).and_then(|index| self.messages.get_mut(index)) else { return };
+        let Some(recorded) = self
+            .index_of(id)
+            .and_then(|index| self.messages.get_mut(index))
+        else {
+            return;
+        };
         self.bytes -= recorded.bytes;
         change(recorded);
         self.bytes += recorded.bytes;
@@ -154,7 +163,9 @@ impl Recording {
     }
 
     fn index_of(&self, id: MessageId) -> Option<usize> {
-        self.positions.get_unpacked(id.0).map(|Position(_, number)| (number - self.forgotten) as usize)
+        self.positions
+            .get_unpacked(id.0)
+            .map(|Position(_, number)| (number - self.forgotten) as usize)
     }
 
     fn make_room(&mut self) {

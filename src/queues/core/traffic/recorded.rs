@@ -90,9 +90,17 @@ pub struct Step {
 #[expect(missing_docs, reason = "the variants describe their fields")]
 pub enum StepKind {
     /// It has left the server for a client. A record of a stream has an `offset`.
-    Delivered { client: Arc<Party>, redelivered: bool, needs_ack: bool, offset: Option<i64> },
+    Delivered {
+        client: Arc<Party>,
+        redelivered: bool,
+        needs_ack: bool,
+        offset: Option<i64>,
+    },
     /// A client has acknowledged it; without `client`, one of an earlier server. A stream keeps it.
-    Acked { client: Option<Arc<Party>>, is_kept: bool },
+    Acked {
+        client: Option<Arc<Party>>,
+        is_kept: bool,
+    },
     /// A client has refused it.
     Rejected { client: Arc<Party>, requeue: bool },
     /// It is ready again.
@@ -112,20 +120,53 @@ impl Routing {
 
 impl Content {
     /// `detached` is the message in a buffer of its own, which is shared unless the body must be cut.
-    pub(crate) fn new(message: &Message, detached: Option<Arc<Message>>, store: &mut Store) -> Self {
+    pub(crate) fn new(
+        message: &Message,
+        detached: Option<Arc<Message>>,
+        store: &mut Store,
+    ) -> Self {
         let body_bytes = message.body.len();
-        let message = detached.filter(|_| body_bytes <= BODY_BYTES_MAX).unwrap_or_else(|| {
-            let body = message.body.slice(..body_bytes.min(BODY_BYTES_MAX));
-            store.detach(&Message { body, ..message.clone() }).0
-        });
-        Self { message, body_bytes }
+        let message = detached
+            .filter(|_| body_bytes <= BODY_BYTES_MAX)
+            .unwrap_or_else(|| {
+                let body = message.body.slice(..body_bytes.min(BODY_BYTES_MAX));
+                store
+                    .detach(&Message {
+                        body,
+                        ..message.clone()
+                    })
+                    .0
+            });
+        Self {
+            message,
+            body_bytes,
+        }
     }
 
     fn bytes(&self) -> usize {
-        let Message { exchange, routing_key, properties, body } = &*self.message;
-        let Properties { headers, correlation_id, reply_to, message_id, kind, .. } = properties;
-        let Properties { content_type, content_encoding, expiration, user_id, app_id, cluster_id, .. } =
-            properties;
+        let Message {
+            exchange,
+            routing_key,
+            properties,
+            body,
+        } = &*self.message;
+        let Properties {
+            headers,
+            correlation_id,
+            reply_to,
+            message_id,
+            kind,
+            ..
+        } = properties;
+        let Properties {
+            content_type,
+            content_encoding,
+            expiration,
+            user_id,
+            app_id,
+            cluster_id,
+            ..
+        } = properties;
         let texts = [
             correlation_id,
             reply_to,
@@ -139,7 +180,11 @@ impl Content {
             cluster_id,
         ];
         let texts: usize = texts.into_iter().flatten().map(|text| text.len()).sum();
-        exchange.len() + routing_key.len() + texts + headers.as_ref().map_or(0, table_bytes) + body.len()
+        exchange.len()
+            + routing_key.len()
+            + texts
+            + headers.as_ref().map_or(0, table_bytes)
+            + body.len()
     }
 }
 
@@ -152,10 +197,14 @@ impl Recorded {
         content: Option<Content>,
         origin: Option<Routing>,
     ) -> Self {
-        let names = origin.iter().flat_map(|origin| origin.exchanges.iter().chain(&origin.queues));
+        let names = origin
+            .iter()
+            .flat_map(|origin| origin.exchanges.iter().chain(&origin.queues));
         let bytes = MESSAGE_BYTES
             + content.as_ref().map_or(0, Content::bytes)
-            + names.map(|name| size_of::<Name>() + name.len()).sum::<usize>();
+            + names
+                .map(|name| size_of::<Name>() + name.len())
+                .sum::<usize>();
         Self {
             id,
             number,
@@ -189,7 +238,11 @@ impl Recorded {
 }
 
 fn table_bytes(table: &Table) -> usize {
-    table.0.iter().map(|(name, value)| name.len() + value_bytes(value)).sum()
+    table
+        .0
+        .iter()
+        .map(|(name, value)| name.len() + value_bytes(value))
+        .sum()
 }
 
 fn value_bytes(value: &Value) -> usize {

@@ -30,7 +30,8 @@ pub(crate) struct Sampler {
 
 impl Sampler {
     pub fn admits(&mut self, now: Instant, occasion: Occasion) -> bool {
-        let is_busy = occasion == Occasion::Seen && self.publish_skipped_at.is_some_and(|at| now < at + CALM);
+        let is_busy =
+            occasion == Occasion::Seen && self.publish_skipped_at.is_some_and(|at| now < at + CALM);
         let whole_at = &mut self.whole_at[usize::from(occasion == Occasion::Failed)];
         if !is_busy && *whole_at < now.0 + BURST * EVERY_MS {
             *whole_at = now.0.max(*whole_at) + EVERY_MS;

@@ -40,15 +40,23 @@ impl Answers {
     /// For a send of the current request.
     pub fn ticket(&mut self) -> Option<u64> {
         self.next.waits += u32::from(self.is_wanted);
-        self.is_wanted.then(|| self.first + self.waiting.len() as u64)
+        self.is_wanted
+            .then(|| self.first + self.waiting.len() as u64)
     }
 
     pub fn confirm(&mut self, ticket: u64, accepted: bool) {
-        let Some(answer) = self.waiting.get_mut(ticket.wrapping_sub(self.first) as usize) else { return };
+        let Some(answer) = self
+            .waiting
+            .get_mut(ticket.wrapping_sub(self.first) as usize)
+        else {
+            return;
+        };
         answer.waits -= 1;
         if !accepted {
             let text = "The message was refused: its queue is at its length limit, or its Kafka topic has not taken it";
-            answer.error.get_or_insert(Exception::ResourceAllocation.because(text));
+            answer
+                .error
+                .get_or_insert(Exception::ResourceAllocation.because(text));
         }
     }
 
@@ -68,15 +76,24 @@ impl Client {
     /// True if an `Event::Answer` will follow: if one was wanted, and for each error.
     pub fn end_request(&mut self, result: Result<(), Error>, context: &mut Context) -> bool {
         let answers = &mut self.answers;
-        let mut answer = Answer { error: result.err(), ..std::mem::take(&mut answers.next) };
+        let mut answer = Answer {
+            error: result.err(),
+            ..std::mem::take(&mut answers.next)
+        };
         if !answers.is_wanted && answer.error.is_none() {
-            answer.starts.inspect(|consumer| self.start(*consumer, context));
+            answer
+                .starts
+                .inspect(|consumer| self.start(*consumer, context));
             return false;
         }
         if self.has_logged_in {
             answer.waits += 1;
-            answers.barriers.push_back(answers.first + answers.waiting.len() as u64);
-            context.queues.barrier(control(self.id), answers.awaits_writes);
+            answers
+                .barriers
+                .push_back(answers.first + answers.waiting.len() as u64);
+            context
+                .queues
+                .barrier(control(self.id), answers.awaits_writes);
         }
         answers.waiting.push_back(answer);
         self.give_answers(context);
@@ -88,10 +105,17 @@ impl Client {
     }
 
     pub(super) fn give_answers(&mut self, context: &mut Context) {
-        while let Some(answer) = self.answers.waiting.pop_front_if(|answer| answer.waits == 0) {
+        while let Some(answer) = self
+            .answers
+            .waiting
+            .pop_front_if(|answer| answer.waits == 0)
+        {
             self.answers.first += 1;
-            self.events.push_back(Event::Answer(answer.error.map_or(Ok(()), Err)));
-            answer.starts.inspect(|consumer| self.start(*consumer, context));
+            self.events
+                .push_back(Event::Answer(answer.error.map_or(Ok(()), Err)));
+            answer
+                .starts
+                .inspect(|consumer| self.start(*consumer, context));
         }
     }
 }

@@ -71,7 +71,10 @@ impl Consumer {
         named: Option<&Address>,
         queues: &mut Queues,
     ) -> Result<(), Error> {
-        self.sources.push((queues.subscribe(session, queue, &self.spec)?, named.cloned()));
+        self.sources.push((
+            queues.subscribe(session, queue, &self.spec)?,
+            named.cloned(),
+        ));
         Ok(())
     }
 }
@@ -81,65 +84,102 @@ impl Client {
     pub fn find(&self, consumer: ConsumerNumber, id: &[u8], hint: Option<u64>) -> Option<u64> {
         let (unacked, id) = (&self.consumers.get(&consumer)?.unacked, fields::hash(id));
         let hint = hint.filter(|hint| unacked.get(hint).is_some_and(|it| it.id == id));
-        hint.or_else(|| unacked.iter().find(|(_, it)| it.id == id).map(|(sequence, _)| *sequence))
+        hint.or_else(|| {
+            unacked
+                .iter()
+                .find(|(_, it)| it.id == id)
+                .map(|(sequence, _)| *sequence)
+        })
     }
 
     /// True if a consumer has not settled the message with this sequence number.
     pub fn holds(&self, consumer: ConsumerNumber, sequence: u64) -> bool {
-        self.consumers.get(&consumer).is_some_and(|consumer| consumer.unacked.contains_key(&sequence))
+        self.consumers
+            .get(&consumer)
+            .is_some_and(|consumer| consumer.unacked.contains_key(&sequence))
     }
 
     /// Changes a consumer's prefetch.
     pub fn set_prefetch(&mut self, number: ConsumerNumber, prefetch: u32, context: &mut Context) {
         let session = self.session(number);
-        let Some(consumer) = self.consumers.get_mut(&number) else { return };
+        let Some(consumer) = self.consumers.get_mut(&number) else {
+            return;
+        };
         let prefetch = prefetch.min(PREFETCH_MAX);
-        let more = i64::from(prefetch) - i64::from(std::mem::replace(&mut consumer.spec.prefetch, prefetch));
-        context.queues.add_credit(session, if consumer.is_started { more } else { 0 });
+        let more = i64::from(prefetch)
+            - i64::from(std::mem::replace(&mut consumer.spec.prefetch, prefetch));
+        context
+            .queues
+            .add_credit(session, if consumer.is_started { more } else { 0 });
     }
 
     /// Asks for one message for a consumer without a prefetch. If none has come by `until`, `Event::Nothing` follows.
     pub fn pull(&mut self, number: ConsumerNumber, until: Option<Instant>, context: &mut Context) {
         let session = self.session(number);
-        let Some(consumer) = self.consumers.get_mut(&number).filter(|it| it.spec.prefetch == 0) else {
+        let Some(consumer) = self
+            .consumers
+            .get_mut(&number)
+            .filter(|it| it.spec.prefetch == 0)
+        else {
             return;
         };
         let until = until.unwrap_or(Instant(u64::MAX));
         match consumer.pull.replace(until) {
             Some(earlier) => drop(self.pulls.remove(&(earlier, number))),
-            None => context.queues.add_credit(session, 1 - context.queues.credit(session)),
+            None => context
+                .queues
+                .add_credit(session, 1 - context.queues.credit(session)),
         }
         self.pulls.insert((until, number));
         self.end_pulls(context);
     }
 
     /// Ends consumers. Of their unsettled messages, those up to this sequence number count as delivered.
-    pub fn unsubscribe(&mut self, numbers: &[ConsumerNumber], last_seen: u64, context: &mut Context) {
+    pub fn unsubscribe(
+        &mut self,
+        numbers: &[ConsumerNumber],
+        last_seen: u64,
+        context: &mut Context,
+    ) {
         // So that none gets what another one gives back.
         for number in numbers {
             context.queues.add_credit(self.session(*number), -UNLIMITED);
         }
         for &number in numbers {
             let session = self.session(number);
-            let Some(consumer) = self.consumers.get_mut(&number) else { continue };
+            let Some(consumer) = self.consumers.get_mut(&number) else {
+                continue;
+            };
             let mut fates = SortedMap::new();
             for (sequence, unacked) in std::mem::take(&mut consumer.unacked) {
                 fates.insert(
                     unacked.delivery,
-                    if sequence <= last_seen { Release::Seen } else { Release::Unseen },
+                    if sequence <= last_seen {
+                        Release::Seen
+                    } else {
+                        Release::Unseen
+                    },
                 );
             }
-            let settlements = self.transactions.values().flat_map(|transaction| &transaction.settlements);
-            let mut kept =
-                settlements.filter(|it| it.consumer == number).flat_map(|it| &it.messages).peekable();
+            let settlements = self
+                .transactions
+                .values()
+                .flat_map(|transaction| &transaction.settlements);
+            let mut kept = settlements
+                .filter(|it| it.consumer == number)
+                .flat_map(|it| &it.messages)
+                .peekable();
             let is_kept = kept.peek().is_some();
             fates.extend(kept.map(|(_, unacked)| (unacked.delivery, Release::Keep)));
             consumer.has_ended = true;
-            consumer.pull.take().map(|until| self.pulls.remove(&(until, number)));
+            consumer
+                .pull
+                .take()
+                .map(|until| self.pulls.remove(&(until, number)));
             context.broker.remove_consumer(session, context.queues);
-            context
-                .queues
-                .unsubscribe(session, &|id| fates.get(&Some(id)).copied().unwrap_or(Release::Unseen));
+            context.queues.unsubscribe(session, &|id| {
+                fates.get(&Some(id)).copied().unwrap_or(Release::Unseen)
+            });
             if !is_kept {
                 self.consumers.remove(&number);
                 context.queues.close_session(session);
@@ -148,7 +188,10 @@ impl Client {
     }
 
     pub(crate) fn deadline(&self) -> Option<Instant> {
-        self.pulls.first().map(|(at, _)| *at).filter(|at| at.0 < u64::MAX)
+        self.pulls
+            .first()
+            .map(|(at, _)| *at)
+            .filter(|at| at.0 < u64::MAX)
     }
 
     /// Ends the pulls whose time is over, unless a message may still be found.
@@ -156,19 +199,24 @@ impl Client {
         while let Some(&(at, number)) = self.pulls.first().filter(|(at, _)| *at <= context.now) {
             self.pulls.remove(&(at, number));
             let session = self.session(number);
-            let Some(consumer) = self.consumers.get_mut(&number) else { continue };
+            let Some(consumer) = self.consumers.get_mut(&number) else {
+                continue;
+            };
             let credit = context.queues.credit(session);
             let is_on_its_way = match &consumer.credit {
                 Some(link) if link.left == 0 => continue,
                 Some(link) => link.awaits_deliveries(session, context.queues),
                 None => credit <= 0,
             };
-            consumer.pull =
-                (is_on_its_way || context.queues.is_searching(session)).then_some(context.now + SEARCH_POLL);
+            consumer.pull = (is_on_its_way || context.queues.is_searching(session))
+                .then_some(context.now + SEARCH_POLL);
             match consumer.pull {
                 Some(again) => drop(self.pulls.insert((again, number))),
                 None => {
-                    let asked = consumer.credit.as_mut().map_or(1, |link| std::mem::take(&mut link.left));
+                    let asked = consumer
+                        .credit
+                        .as_mut()
+                        .map_or(1, |link| std::mem::take(&mut link.left));
                     context.queues.add_credit(session, -i64::from(asked));
                     self.events.push_back(Event::Nothing(number));
                 }
@@ -178,18 +226,31 @@ impl Client {
 
     pub(super) fn start(&mut self, number: ConsumerNumber, context: &mut Context) {
         let session = self.session(number);
-        let Some(consumer) = self.consumers.get_mut(&number).filter(|it| !it.has_ended) else { return };
+        let Some(consumer) = self.consumers.get_mut(&number).filter(|it| !it.has_ended) else {
+            return;
+        };
         consumer.is_started = true;
         context.queues.add_credit(
             session,
-            if consumer.spec.no_ack { UNLIMITED } else { consumer.spec.prefetch.into() },
+            if consumer.spec.no_ack {
+                UNLIMITED
+            } else {
+                consumer.spec.prefetch.into()
+            },
         );
         self.end_browse(number, context);
     }
 
-    pub(super) fn deliver(&mut self, number: ConsumerNumber, delivery: Delivery, context: &mut Context) {
+    pub(super) fn deliver(
+        &mut self,
+        number: ConsumerNumber,
+        delivery: Delivery,
+        context: &mut Context,
+    ) {
         let session = self.session(number);
-        let Some(consumer) = self.consumers.get_mut(&number) else { return };
+        let Some(consumer) = self.consumers.get_mut(&number) else {
+            return;
+        };
         let admitted = match &mut consumer.credit {
             Some(credit) => credit.admit(session, delivery, context.queues),
             None => Some(delivery),
@@ -201,8 +262,12 @@ impl Client {
             let at = fields::integer(&delivery.message, fields::DUE).map(|ms| Instant(ms as u64));
             message.id = context.queues.new_jms_id().into();
             (message.is_persistent, message.expiration) = (false, 0);
-            (message.kind, message.original_destination) = (Some("Advisory".into()), vec![sent_to()]);
-            if let (Ok(copy), true) = (message.into_message(), at.is_some_and(|at| due.contains(&at))) {
+            (message.kind, message.original_destination) =
+                (Some("Advisory".into()), vec![sent_to()]);
+            if let (Ok(copy), true) = (
+                message.into_message(),
+                at.is_some_and(|at| due.contains(&at)),
+            ) {
                 context.queues.send(control(self.id), to, copy, None);
             }
             return;
@@ -219,20 +284,31 @@ impl Client {
                 .unwrap_or_else(sent_to),
         };
         if destination.virtual_topic().is_some() && message.original_destination.is_empty() {
-            message.original_destination.extend(Some(sent_to()).filter(|it| it.kind == AddressKind::Topic));
+            message
+                .original_destination
+                .extend(Some(sent_to()).filter(|it| it.kind == AddressKind::Topic));
         }
         let was_pulled = consumer.credit.is_some()
-            || consumer.pull.take().is_some_and(|until| self.pulls.remove(&(until, number)));
+            || consumer
+                .pull
+                .take()
+                .is_some_and(|until| self.pulls.remove(&(until, number)));
         self.last_sequence += 1;
         if !consumer.spec.no_ack {
-            let unacked =
-                Unacked { delivery: delivery.id, id: fields::hash(&message.id), has_credit: !was_pulled };
+            let unacked = Unacked {
+                delivery: delivery.id,
+                id: fields::hash(&message.id),
+                has_credit: !was_pulled,
+            };
             consumer.unacked.insert(self.last_sequence, unacked);
         }
         if let Some(id) = delivery.extra_headers.get(fields::TRACE_ID) {
             message.properties.set(fields::TRACE_ID, id.clone());
         }
-        let redeliveries = delivery.extra_headers.get(fields::RETURNS).and_then(Value::as_integer);
+        let redeliveries = delivery
+            .extra_headers
+            .get(fields::RETURNS)
+            .and_then(Value::as_integer);
         let mut dispatch = Box::new(Dispatch {
             consumer: number,
             sequence: self.last_sequence,
@@ -249,10 +325,19 @@ impl Client {
     }
 
     /// A browser has ended in one queue, or a consumer's queue was deleted.
-    pub(super) fn cancelled(&mut self, number: ConsumerNumber, source: ConsumerId, context: &mut Context) {
+    pub(super) fn cancelled(
+        &mut self,
+        number: ConsumerNumber,
+        source: ConsumerId,
+        context: &mut Context,
+    ) {
         let session = self.session(number);
-        let Some(consumer) = self.consumers.get_mut(&number) else { return };
-        let Some(at) = consumer.sources.iter().position(|(id, _)| *id == source) else { return };
+        let Some(consumer) = self.consumers.get_mut(&number) else {
+            return;
+        };
+        let Some(at) = consumer.sources.iter().position(|(id, _)| *id == source) else {
+            return;
+        };
         let (_, named) = consumer.sources.swap_remove(at);
         if consumer.spec.is_browser {
             return self.end_browse(number, context);
@@ -263,15 +348,23 @@ impl Client {
                 Ok(()) => consumer.read(session, &queue.key(), Some(&queue), context.queues),
                 Err(error) => Err(error.into()),
             },
-            None if consumer.subscription == Some(source) => Err(Error::new("The subscription was deleted")),
+            None if consumer.subscription == Some(source) => {
+                Err(Error::new("The subscription was deleted"))
+            }
             None => Ok(()),
         };
-        self.events.extend(result.err().map(|error| Event::Closed(error.text)));
+        self.events
+            .extend(result.err().map(|error| Event::Closed(error.text)));
     }
 
     fn end_browse(&mut self, number: ConsumerNumber, context: &mut Context) {
         let is_done = |it: &&Consumer| it.spec.is_browser && it.is_started && it.sources.is_empty();
-        match self.consumers.get(&number).filter(is_done).map(|consumer| consumer.forwards.is_some()) {
+        match self
+            .consumers
+            .get(&number)
+            .filter(is_done)
+            .map(|consumer| consumer.forwards.is_some())
+        {
             Some(true) => self.unsubscribe(&[number], 0, context),
             Some(false) => self.events.push_back(Event::Nothing(number)),
             None => {}

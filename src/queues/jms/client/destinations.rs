@@ -12,34 +12,56 @@ const QUEUE_NAME_BYTES_MAX: usize = 255;
 
 impl Client {
     /// Makes a destination. A temporary one is this client's.
-    pub fn add_destination(&mut self, address: &Address, context: &mut Context) -> Result<(), Error> {
+    pub fn add_destination(
+        &mut self,
+        address: &Address,
+        context: &mut Context,
+    ) -> Result<(), Error> {
         self.logged_in()?;
         if address.kind.is_temporary() {
-            return context.broker.add_temporary(self.id, address, context.queues);
+            return context
+                .broker
+                .add_temporary(self.id, address, context.queues);
         }
         self.use_destinations(std::slice::from_ref(address), context)
     }
 
     /// For a producer: makes the queues, and refuses a temporary destination that is gone.
-    pub fn use_destinations(&mut self, parts: &[Address], context: &mut Context) -> Result<(), Error> {
+    pub fn use_destinations(
+        &mut self,
+        parts: &[Address],
+        context: &mut Context,
+    ) -> Result<(), Error> {
         self.logged_in()?;
         check_parts(parts)?;
-        Ok(parts.iter().try_for_each(|part| context.queues.open_destination(part))?)
+        Ok(parts
+            .iter()
+            .try_for_each(|part| context.queues.open_destination(part))?)
     }
 
     /// Deletes a destination that has no consumer, with its messages.
-    pub fn remove_destination(&mut self, address: &Address, context: &mut Context) -> Result<(), Error> {
+    pub fn remove_destination(
+        &mut self,
+        address: &Address,
+        context: &mut Context,
+    ) -> Result<(), Error> {
         self.logged_in()?;
         address.check()?;
         if context.broker.has_consumers(address) {
-            return Err(Error::new(format!("Destination: {address} still has an active subscription")));
+            return Err(Error::new(format!(
+                "Destination: {address} still has an active subscription"
+            )));
         }
         match address.kind {
             AddressKind::Queue => {
-                context.queues.delete_queue(control(self.id), &address.name, true, false)?;
+                context
+                    .queues
+                    .delete_queue(control(self.id), &address.name, true, false)?;
             }
             AddressKind::Topic => context.queues.forget_topic(&address.name),
-            _ => context.broker.remove_temporary(self.id, address, context.queues)?,
+            _ => context
+                .broker
+                .remove_temporary(self.id, address, context.queues)?,
         }
         Ok(())
     }
@@ -65,9 +87,8 @@ impl Client {
 
 pub(super) fn check_parts(parts: &[Address]) -> Result<(), Error> {
     if parts.is_empty() || parts.len() > PARTS_MAX {
-        return Err(
-            Exception::InvalidDestination.because(format!("A destination has 1 to {PARTS_MAX} names"))
-        );
+        return Err(Exception::InvalidDestination
+            .because(format!("A destination has 1 to {PARTS_MAX} names")));
     }
     parts
         .iter()
@@ -80,9 +101,16 @@ pub(super) fn durable_queue(client_id: &str, name: &str) -> String {
     let escaped = |text: &str| {
         [("%", "%25"), ("/", "%2F"), ("\r", "%0D"), ("\n", "%0A")]
             .into_iter()
-            .fold(text.to_owned(), |text, (plain, escape)| text.replace(plain, escape))
+            .fold(text.to_owned(), |text, (plain, escape)| {
+                text.replace(plain, escape)
+            })
     };
-    let mut queue = format!("{}{}/{}", Address::SUBSCRIPTION, escaped(client_id), escaped(name));
+    let mut queue = format!(
+        "{}{}/{}",
+        Address::SUBSCRIPTION,
+        escaped(client_id),
+        escaped(name)
+    );
     if queue.len() > QUEUE_NAME_BYTES_MAX {
         let hash = format!("/{:016x}", fields::hash(queue.as_bytes()));
         queue.truncate(queue.floor_char_boundary(QUEUE_NAME_BYTES_MAX - hash.len()));

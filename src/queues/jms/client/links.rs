@@ -36,13 +36,26 @@ pub trait Linked {
 
     /// Lets exactly so many more messages go to a consumer without a prefetch. With `drains`, `Event::Nothing` ends the credit
     /// when there are no more.
-    fn set_credit(&mut self, number: ConsumerNumber, credit: u32, drains: bool, context: &mut Context);
+    fn set_credit(
+        &mut self,
+        number: ConsumerNumber,
+        credit: u32,
+        drains: bool,
+        context: &mut Context,
+    );
 
     /// Returns messages to their queue. Only with `has_failed` do they count as delivered.
-    fn release(&mut self, number: ConsumerNumber, sequences: &[u64], has_failed: bool, context: &mut Context);
+    fn release(
+        &mut self,
+        number: ConsumerNumber,
+        sequences: &[u64],
+        has_failed: bool,
+        context: &mut Context,
+    );
 
     /// Commits or rolls back. In the second case its messages return to their queues, as failed.
-    fn discharge(&mut self, name: &[u8], commits: bool, context: &mut Context) -> Result<(), Error>;
+    fn discharge(&mut self, name: &[u8], commits: bool, context: &mut Context)
+    -> Result<(), Error>;
 
     /// Ends a consumer, and releases its messages. The answer waits for its acks.
     fn detach(&mut self, number: ConsumerNumber, has_failed: bool, context: &mut Context);
@@ -65,7 +78,12 @@ impl Credit {
     }
 
     /// Pays for a delivery. Those without credit go back together, so that they keep their order. A browser's must stay.
-    pub fn admit(&mut self, session: SessionId, delivery: Delivery, queues: &mut Queues) -> Option<Delivery> {
+    pub fn admit(
+        &mut self,
+        session: SessionId,
+        delivery: Delivery,
+        queues: &mut Queues,
+    ) -> Option<Delivery> {
         if self.left > 0 {
             self.left -= 1;
             return Some(delivery);
@@ -105,9 +123,17 @@ impl Linked for Client {
         self.send_completed(sending, transaction, complete, context)
     }
 
-    fn set_credit(&mut self, number: ConsumerNumber, left: u32, drains: bool, context: &mut Context) {
+    fn set_credit(
+        &mut self,
+        number: ConsumerNumber,
+        left: u32,
+        drains: bool,
+        context: &mut Context,
+    ) {
         let session = self.session(number);
-        let Some(consumer) = self.consumers.get_mut(&number).filter(|it| !it.has_ended) else { return };
+        let Some(consumer) = self.consumers.get_mut(&number).filter(|it| !it.has_ended) else {
+            return;
+        };
         let credit = consumer.credit.get_or_insert_default();
         let more = i64::from(left) - i64::from(std::mem::replace(&mut credit.left, left));
         let due = Vec::from_iter(credit.kept.drain(..credit.kept.len().min(left as usize)));
@@ -129,22 +155,39 @@ impl Linked for Client {
         context: &mut Context,
     ) {
         let session = self.session(number);
-        let Some(consumer) = self.consumers.get_mut(&number) else { return };
-        let deliveries =
-            Vec::from_iter(sequences.iter().filter_map(|at| consumer.unacked.remove(at)?.delivery));
+        let Some(consumer) = self.consumers.get_mut(&number) else {
+            return;
+        };
+        let deliveries = Vec::from_iter(
+            sequences
+                .iter()
+                .filter_map(|at| consumer.unacked.remove(at)?.delivery),
+        );
         match has_failed {
-            true => context.queues.settle(session, &deliveries, Outcome::Requeue),
+            true => context
+                .queues
+                .settle(session, &deliveries, Outcome::Requeue),
             false => jms::give_back(context.queues, session, &deliveries, true),
         }
     }
 
-    fn discharge(&mut self, name: &[u8], commits: bool, context: &mut Context) -> Result<(), Error> {
+    fn discharge(
+        &mut self,
+        name: &[u8],
+        commits: bool,
+        context: &mut Context,
+    ) -> Result<(), Error> {
         let settlements = self.transaction(name)?.settlements.clone();
-        let result = if commits { self.commit(name, context) } else { self.rollback(name, context) };
+        let result = if commits {
+            self.commit(name, context)
+        } else {
+            self.rollback(name, context)
+        };
         if !commits || result.is_err() {
             // The oldest first, since a consumer with credit gets each again at once.
-            let settled =
-                settlements.iter().flat_map(|it| it.messages.iter().map(|(at, _)| (*at, it.consumer)));
+            let settled = settlements
+                .iter()
+                .flat_map(|it| it.messages.iter().map(|(at, _)| (*at, it.consumer)));
             for (sequence, number) in tabmq_base::sorted::SortedMap::from_iter(settled) {
                 self.release(number, &[sequence], true, context);
             }
@@ -158,7 +201,10 @@ impl Linked for Client {
     }
 
     fn subscription(&self, name: &str, queues: &Queues) -> Option<Subscription> {
-        let queue = queues.queue(queues.jms_vhost(), &durable_queue(self.client_id.as_ref()?, name))?;
+        let queue = queues.queue(
+            queues.jms_vhost(),
+            &durable_queue(self.client_id.as_ref()?, name),
+        )?;
         let text = |name| queue.spec.arguments.get(name).and_then(Value::as_str);
         Some(Subscription {
             from: Address::parse_list(text(jms::TOPICS)?, AddressKind::Topic),

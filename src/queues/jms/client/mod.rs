@@ -17,7 +17,9 @@ use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Instant;
 use tabmq_queues::access::admits_administrator;
 use tabmq_queues::jms::{Address, CLIENT_ID};
-use tabmq_queues::{ConnectionId, JmsSeparation, Name, Output, PortUsers, Queues, SessionId, Table, Value};
+use tabmq_queues::{
+    ConnectionId, JmsSeparation, Name, Output, PortUsers, Queues, SessionId, Table, Value,
+};
 
 use crate::broker::control;
 use crate::limits::NAME_BYTES_MAX;
@@ -121,9 +123,9 @@ pub fn authenticate(
     user: Option<&str>,
     password: &[u8],
 ) -> Result<(), Error> {
-    client
-        .port_users
-        .take_if(|port| user.is_some_and(|user| admits_administrator(port, queues, user, password)));
+    client.port_users.take_if(|port| {
+        user.is_some_and(|user| admits_administrator(port, queues, user, password))
+    });
     client.authenticate(user, password)
 }
 
@@ -150,10 +152,17 @@ impl Client {
 
     /// Checks a password, before `connect`. If the port has no users, anybody is let in, as by ActiveMQ's default.
     pub fn authenticate(&mut self, user: Option<&str>, password: &[u8]) -> Result<(), Error> {
-        let is_known = |users: &PortUsers| user.and_then(|user| users.check(user, password)) == Some(true);
+        let is_known =
+            |users: &PortUsers| user.and_then(|user| users.check(user, password)) == Some(true);
         if !self.port_users.as_ref().is_none_or(is_known) {
-            let user: String = user.unwrap_or("null").chars().take(NAME_BYTES_MAX).collect();
-            return Err(Error::new(format!("User name [{user}] or password is invalid.")));
+            let user: String = user
+                .unwrap_or("null")
+                .chars()
+                .take(NAME_BYTES_MAX)
+                .collect();
+            return Err(Error::new(format!(
+                "User name [{user}] or password is invalid."
+            )));
         }
         self.port_users = None;
         Ok(())
@@ -169,12 +178,17 @@ impl Client {
         if self.has_logged_in {
             return Err(Error::new("Already connected."));
         }
-        if login.client_id.is_empty() || login.client_id.len().max(login.user.len()) > NAME_BYTES_MAX {
-            let text = format!("A client id has 1 to {NAME_BYTES_MAX} bytes, and a user at most as many");
+        if login.client_id.is_empty()
+            || login.client_id.len().max(login.user.len()) > NAME_BYTES_MAX
+        {
+            let text =
+                format!("A client id has 1 to {NAME_BYTES_MAX} bytes, and a user at most as many");
             return Err(Exception::InvalidClientId.because(text));
         }
         let client_id = Name::from(login.client_id);
-        context.broker.join(self.id, client_id.clone(), login.token, context.queues)?;
+        context
+            .broker
+            .join(self.id, client_id.clone(), login.token, context.queues)?;
         let id = Value::text(&*client_id);
         let client = tabmq_queues::Client {
             vhost: context.queues.jms_vhost().into(),
@@ -203,7 +217,11 @@ impl Client {
         for name in Vec::from_iter(self.transactions.keys().cloned()) {
             self.rollback(&name, context).ok();
         }
-        self.unsubscribe(&Vec::from_iter(self.consumers.keys().copied()), u64::MAX, context);
+        self.unsubscribe(
+            &Vec::from_iter(self.consumers.keys().copied()),
+            u64::MAX,
+            context,
+        );
         context.broker.leave(self.id, context.queues);
         self.client_id = None;
         self.answers.await_writes();
@@ -212,9 +230,15 @@ impl Client {
     pub(crate) fn output(&mut self, output: Output, context: &mut Context) {
         match output {
             Output::Barrier(_) => self.answers.barrier(),
-            Output::Confirm { ticket, accepted, .. } => self.answers.confirm(ticket, accepted),
-            Output::Delivery(session, delivery) => return self.deliver(session.number, delivery, context),
-            Output::Cancelled(session, consumer) => return self.cancelled(session.number, consumer, context),
+            Output::Confirm {
+                ticket, accepted, ..
+            } => self.answers.confirm(ticket, accepted),
+            Output::Delivery(session, delivery) => {
+                return self.deliver(session.number, delivery, context);
+            }
+            Output::Cancelled(session, consumer) => {
+                return self.cancelled(session.number, consumer, context);
+            }
             Output::Failed(_, error) => return self.events.push_back(Event::Closed(error.text)),
             Output::Evicted { reason, .. } => return self.events.push_back(Event::Closed(reason)),
         }
@@ -226,10 +250,15 @@ impl Client {
     }
 
     fn session(&self, number: ConsumerNumber) -> SessionId {
-        SessionId { connection: self.id, number }
+        SessionId {
+            connection: self.id,
+            number,
+        }
     }
 
     fn logged_in(&self) -> Result<Name, Error> {
-        self.client_id.clone().ok_or_else(|| Error::new("Not connected."))
+        self.client_id
+            .clone()
+            .ok_or_else(|| Error::new("Not connected."))
     }
 }

@@ -55,12 +55,20 @@ impl Client {
         context: &mut Context,
     ) -> Result<(), Error> {
         self.logged_in()?;
-        let Sending { to, mut message, bytes, producer } = sending;
+        let Sending {
+            to,
+            mut message,
+            bytes,
+            producer,
+        } = sending;
         check_parts(&to)?;
         let bytes = bytes.saturating_mul(to.len());
         if to.len() > 1 {
             if bytes > COPIED_BYTES_MAX {
-                return Err(Error::too_many("bytes in the copies of a composite send", COPIED_BYTES_MAX));
+                return Err(Error::too_many(
+                    "bytes in the copies of a composite send",
+                    COPIED_BYTES_MAX,
+                ));
             }
             message.original_destination = to.clone();
         }
@@ -69,26 +77,40 @@ impl Client {
         if to[0].name.eq_ignore_ascii_case(SCHEDULER_MANAGEMENT) {
             return self.manage_schedules(&message, context);
         }
-        let checked = Checked { to, message, producer };
+        let checked = Checked {
+            to,
+            message,
+            producer,
+        };
         checked.check(context)?;
         let Some(name) = transaction else {
             if checked.to.len() > 1 && !context.queues.has_room(checked.copies()) {
                 return Err(Error::no_room());
             }
             if checked.meets_fault(self.id, context) {
-                return Err(Exception::ResourceAllocation.because(format!("The message was {REFUSAL}")));
+                return Err(
+                    Exception::ResourceAllocation.because(format!("The message was {REFUSAL}"))
+                );
             }
             context.queues.atomically(|queues| {
-                self.route(checked, &mut Context { queues, now: context.now, broker: context.broker })
+                self.route(
+                    checked,
+                    &mut Context {
+                        queues,
+                        now: context.now,
+                        broker: context.broker,
+                    },
+                )
             });
             return Ok(());
         };
         let is_too_large = self.held_bytes + bytes > HELD_BYTES_MAX;
         let transaction = self.transaction(name)?;
         if is_too_large {
-            return Err(
-                transaction.fail(Error::too_many("bytes in a connection's transactions", HELD_BYTES_MAX))
-            );
+            return Err(transaction.fail(Error::too_many(
+                "bytes in a connection's transactions",
+                HELD_BYTES_MAX,
+            )));
         }
         transaction.count(checked.to.len())?;
         transaction.bytes += bytes;
@@ -97,31 +119,44 @@ impl Client {
         Ok(())
     }
 
-    pub(super) fn route(&mut self, Checked { to, message, producer }: Checked, context: &mut Context) {
+    pub(super) fn route(
+        &mut self,
+        Checked {
+            to,
+            message,
+            producer,
+        }: Checked,
+        context: &mut Context,
+    ) {
         let session = control(self.id);
         self.answers.await_writes();
-        if producer
-            .is_some_and(|(producer, sequence)| !context.broker.producers.admit(&producer, sequence, self.id))
-        {
+        if producer.is_some_and(|(producer, sequence)| {
+            !context.broker.producers.admit(&producer, sequence, self.id)
+        }) {
             // The first copy may not be committed yet.
             return context.queues.await_all(session);
         }
         let copies = std::iter::repeat_n(message, to.len());
         for (part, message) in to.iter().zip(copies) {
-            context.queues.send(session, part, message, self.answers.ticket());
+            context
+                .queues
+                .send(session, part, message, self.answers.ticket());
         }
     }
 
     fn manage_schedules(&mut self, request: &Message, context: &mut Context) -> Result<(), Error> {
         let time = |name| fields::integer(request, name).map(|ms| Instant(ms.max(0) as u64));
-        let due: RangeInclusive<Instant> = match time("ACTION_START_TIME").zip(time("ACTION_END_TIME")) {
-            Some((start, end)) => start..=end,
-            None => Instant(0)..=Instant(u64::MAX),
-        };
+        let due: RangeInclusive<Instant> =
+            match time("ACTION_START_TIME").zip(time("ACTION_END_TIME")) {
+                Some((start, end)) => start..=end,
+                None => Instant(0)..=Instant(u64::MAX),
+            };
         let job = fields::text(request, fields::JOB_ID).map(|job| &job[..]);
         let action = fields::text(request, "AMQ_SCHEDULER_ACTION").map(|action| &action[..]);
         let job = match (action, job, fields::reply_to(request)) {
-            (Some(b"BROWSE"), _, Some(reply_to)) => return self.list_schedules(reply_to, due, context),
+            (Some(b"BROWSE"), _, Some(reply_to)) => {
+                return self.list_schedules(reply_to, due, context);
+            }
             (Some(b"REMOVE"), Some(job), _) => Some(job),
             (Some(b"REMOVEALL"), ..) => None,
             _ => {
@@ -131,7 +166,9 @@ impl Client {
             }
         };
         self.answers.await_writes();
-        context.queues.on_behalf_of(control(self.id), |queues| queues.unschedule(job, due));
+        context
+            .queues
+            .on_behalf_of(control(self.id), |queues| queues.unschedule(job, due));
         Ok(())
     }
 }
@@ -143,11 +180,15 @@ impl Checked {
 
     /// True if an injected fault refuses it.
     pub(super) fn meets_fault(&self, sender: ConnectionId, context: &mut Context) -> bool {
-        self.copies().any(|(to, message)| context.queues.refuses_send(control(sender), to, message))
+        self.copies()
+            .any(|(to, message)| context.queues.refuses_send(control(sender), to, message))
     }
 
     /// Makes the queues too.
     fn check(&self, context: &mut Context) -> Result<(), Error> {
-        Ok(self.to.iter().try_for_each(|part| context.queues.check_send(part, &self.message))?)
+        Ok(self
+            .to
+            .iter()
+            .try_for_each(|part| context.queues.check_send(part, &self.message))?)
     }
 }

@@ -56,19 +56,31 @@ impl Transaction {
     /// Why it can't be committed.
     fn obstacle(&self, connection: ConnectionId, context: &mut Context) -> Option<String> {
         let is_lost = |it: &Settlement| {
-            let deliveries = it.messages.iter().filter_map(|(_, unacked)| unacked.delivery);
-            let session = SessionId { connection, number: it.consumer };
+            let deliveries = it
+                .messages
+                .iter()
+                .filter_map(|(_, unacked)| unacked.delivery);
+            let session = SessionId {
+                connection,
+                number: it.consumer,
+            };
             it.verdict == Verdict::Ack && context.queues.loses_acks(session, deliveries)
         };
         if self.failure.is_some() {
             return self.failure.clone();
         }
         if self.settlements.iter().any(is_lost)
-            || self.sends.iter().any(|it| it.meets_fault(connection, context))
+            || self
+                .sends
+                .iter()
+                .any(|it| it.meets_fault(connection, context))
         {
             return Some(REFUSAL.to_owned());
         }
-        (!context.queues.has_room(self.sends.iter().flat_map(Checked::copies))).then(|| Error::no_room().text)
+        (!context
+            .queues
+            .has_room(self.sends.iter().flat_map(Checked::copies)))
+        .then(|| Error::no_room().text)
     }
 
     pub fn count(&mut self, steps: usize) -> Result<(), Error> {
@@ -76,7 +88,10 @@ impl Transaction {
         if self.steps <= TRANSACTION_STEPS_MAX {
             return Ok(());
         }
-        Err(self.fail(Error::too_many("sends and acknowledgements in a transaction", TRANSACTION_STEPS_MAX)))
+        Err(self.fail(Error::too_many(
+            "sends and acknowledgements in a transaction",
+            TRANSACTION_STEPS_MAX,
+        )))
     }
 }
 
@@ -90,22 +105,42 @@ impl Client {
         transaction: Option<&[u8]>,
         context: &mut Context,
     ) -> Result<(), Error> {
-        let Some(consumer) = self.consumers.get(&number) else { return Ok(()) };
-        let meant = consumer.unacked.range(*sequences.start()..).take_while(|(at, _)| sequences.contains(at));
+        let Some(consumer) = self.consumers.get(&number) else {
+            return Ok(());
+        };
+        let meant = consumer
+            .unacked
+            .range(*sequences.start()..)
+            .take_while(|(at, _)| sequences.contains(at));
         let messages = Vec::from_iter(meant.map(|(sequence, unacked)| (*sequence, *unacked)));
         let transaction = transaction.filter(|_| verdict != Verdict::Received);
-        transaction.map(|name| self.transaction(name)?.count(messages.len())).transpose()?;
-        let Some(consumer) = self.consumers.get_mut(&number) else { return Ok(()) };
+        transaction
+            .map(|name| self.transaction(name)?.count(messages.len()))
+            .transpose()?;
+        let Some(consumer) = self.consumers.get_mut(&number) else {
+            return Ok(());
+        };
         for (sequence, unacked) in &messages {
             match verdict {
-                Verdict::Received => {
-                    consumer.unacked.insert(*sequence, Unacked { has_credit: false, ..*unacked })
-                }
+                Verdict::Received => consumer.unacked.insert(
+                    *sequence,
+                    Unacked {
+                        has_credit: false,
+                        ..*unacked
+                    },
+                ),
                 _ => consumer.unacked.remove(sequence),
             };
         }
-        let credit = messages.iter().filter(|(_, unacked)| unacked.has_credit).count() as i64;
-        let settlement = Settlement { consumer: number, messages, verdict };
+        let credit = messages
+            .iter()
+            .filter(|(_, unacked)| unacked.has_credit)
+            .count() as i64;
+        let settlement = Settlement {
+            consumer: number,
+            messages,
+            verdict,
+        };
         match transaction {
             Some(name) => self.transaction(name)?.settlements.push(settlement),
             None => self.apply(&settlement, context),
@@ -118,7 +153,11 @@ impl Client {
     pub(crate) fn free_prefetch(&mut self, context: &mut Context) {
         for number in Vec::from_iter(self.consumers.keys().copied()) {
             // A link has the credit that its client grants.
-            if self.consumers.get(&number).is_some_and(|consumer| consumer.credit.is_none()) {
+            if self
+                .consumers
+                .get(&number)
+                .is_some_and(|consumer| consumer.credit.is_none())
+            {
                 // Fails only in a transaction.
                 let _ = self.settle(number, 0..=u64::MAX, Verdict::Received, None, context);
             }
@@ -129,7 +168,10 @@ impl Client {
     pub fn begin(&mut self, name: &[u8]) -> Result<(), Error> {
         self.logged_in()?;
         if name.len() > NAME_BYTES_MAX {
-            return Err(Error::too_many("bytes of a transaction's name", NAME_BYTES_MAX));
+            return Err(Error::too_many(
+                "bytes of a transaction's name",
+                NAME_BYTES_MAX,
+            ));
         }
         if self.transactions.contains_key(name) {
             return Err(Error::new(format!(
@@ -138,9 +180,13 @@ impl Client {
             )));
         }
         if self.transactions.len() >= OBJECTS_MAX {
-            return Err(Error::too_many("open transactions of a connection", OBJECTS_MAX));
+            return Err(Error::too_many(
+                "open transactions of a connection",
+                OBJECTS_MAX,
+            ));
         }
-        self.transactions.insert(Bytes::copy_from_slice(name), Transaction::default());
+        self.transactions
+            .insert(Bytes::copy_from_slice(name), Transaction::default());
         Ok(())
     }
 
@@ -153,7 +199,9 @@ impl Client {
     pub fn fail_transaction(&mut self, name: &[u8], error: &Error) {
         // A reply to a requester that has gone must not keep its request from being committed.
         if error.exception != Exception::DestinationDoesNotExist {
-            self.transaction(name).map(|transaction| transaction.fail(error.clone())).ok();
+            self.transaction(name)
+                .map(|transaction| transaction.fail(error.clone()))
+                .ok();
         }
     }
 
@@ -165,15 +213,25 @@ impl Client {
             return Err(Exception::TransactionRolledBack
                 .because(format!("The transaction was rolled back: {failure}")));
         }
-        let Transaction { sends, settlements, .. } = self.take_transaction(name)?;
+        let Transaction {
+            sends, settlements, ..
+        } = self.take_transaction(name)?;
         context.queues.atomically(|queues| {
-            let context = &mut Context { queues, now: context.now, broker: context.broker };
+            let context = &mut Context {
+                queues,
+                now: context.now,
+                broker: context.broker,
+            };
             for send in sends {
                 // A queue may have been deleted meanwhile. A temporary one stays so.
-                send.to.iter().for_each(|part| drop(context.queues.open_destination(part)));
+                send.to
+                    .iter()
+                    .for_each(|part| drop(context.queues.open_destination(part)));
                 self.route(send, context);
             }
-            settlements.iter().for_each(|settlement| self.apply(settlement, context));
+            settlements
+                .iter()
+                .for_each(|settlement| self.apply(settlement, context));
         });
         self.release_ended(&settlements, context);
         Ok(())
@@ -182,11 +240,20 @@ impl Client {
     /// Drops a transaction's sends. Its messages stay with their consumers, and can be settled again.
     pub fn rollback(&mut self, name: &[u8], context: &mut Context) -> Result<(), Error> {
         let Transaction { settlements, .. } = self.take_transaction(name)?;
-        for Settlement { consumer, messages, .. } in &settlements {
+        for Settlement {
+            consumer, messages, ..
+        } in &settlements
+        {
             if let Some(consumer) = self.consumers.get_mut(consumer) {
-                consumer
-                    .unacked
-                    .extend(messages.iter().map(|(at, it)| (*at, Unacked { has_credit: false, ..*it })));
+                consumer.unacked.extend(messages.iter().map(|(at, it)| {
+                    (
+                        *at,
+                        Unacked {
+                            has_credit: false,
+                            ..*it
+                        },
+                    )
+                }));
             }
         }
         self.release_ended(&settlements, context);
@@ -194,7 +261,12 @@ impl Client {
     }
 
     pub(super) fn transaction(&mut self, name: &[u8]) -> Result<&mut Transaction, Error> {
-        let missing = || Error::new(format!("Invalid transaction id: {}", String::from_utf8_lossy(name)));
+        let missing = || {
+            Error::new(format!(
+                "Invalid transaction id: {}",
+                String::from_utf8_lossy(name)
+            ))
+        };
         self.transactions.get_mut(name).ok_or_else(missing)
     }
 
@@ -217,20 +289,33 @@ impl Client {
         self.unsubscribe(&Vec::from_iter(ended), u64::MAX, context);
     }
 
-    fn apply(&mut self, Settlement { consumer, messages, verdict }: &Settlement, context: &mut Context) {
+    fn apply(
+        &mut self,
+        Settlement {
+            consumer,
+            messages,
+            verdict,
+        }: &Settlement,
+        context: &mut Context,
+    ) {
         let session = self.session(*consumer);
         let deliveries = messages.iter().filter_map(|(_, unacked)| unacked.delivery);
         self.answers.await_writes();
-        context.queues.on_behalf_of(control(self.id), |queues| match verdict {
-            Verdict::Received => {}
-            Verdict::Ack => queues.settle(session, &Vec::from_iter(deliveries), Outcome::Ack),
-            Verdict::Expired => {
-                deliveries.for_each(|id| queues.reject(session, id, DeathReason::Expired, None))
-            }
-            Verdict::Reject(cause) => {
-                let cause = cause.as_ref().map(|cause| cause.get(..CAUSE_BYTES_MAX).unwrap_or(cause));
-                deliveries.for_each(|id| queues.reject(session, id, DeathReason::Rejected, cause));
-            }
-        });
+        context
+            .queues
+            .on_behalf_of(control(self.id), |queues| match verdict {
+                Verdict::Received => {}
+                Verdict::Ack => queues.settle(session, &Vec::from_iter(deliveries), Outcome::Ack),
+                Verdict::Expired => {
+                    deliveries.for_each(|id| queues.reject(session, id, DeathReason::Expired, None))
+                }
+                Verdict::Reject(cause) => {
+                    let cause = cause
+                        .as_ref()
+                        .map(|cause| cause.get(..CAUSE_BYTES_MAX).unwrap_or(cause));
+                    deliveries
+                        .for_each(|id| queues.reject(session, id, DeathReason::Rejected, cause));
+                }
+            });
     }
 }

@@ -44,10 +44,14 @@ pub struct Subscription {
 
 impl Client {
     /// Adds a consumer. It gets messages after this request's answer.
-    pub fn subscribe(&mut self, asked: Subscription, context: &mut Context) -> Result<ConsumerNumber, Error> {
+    pub fn subscribe(
+        &mut self,
+        asked: Subscription,
+        context: &mut Context,
+    ) -> Result<ConsumerNumber, Error> {
         self.check_subscription(&asked, context)?;
-        let selector =
-            jms::parse_selector(&asked.selector).map_err(|it| Exception::InvalidSelector.because(it.text))?;
+        let selector = jms::parse_selector(&asked.selector)
+            .map_err(|it| Exception::InvalidSelector.because(it.text))?;
         asked
             .from
             .iter()
@@ -69,7 +73,9 @@ impl Client {
         let mut consumer = Consumer::new(spec.clone());
         self.attach(session, &asked, &mut consumer, context)
             .inspect_err(|_| context.queues.close_session(session))?;
-        context.broker.add_consumer(session, asked.from, spec, context.queues);
+        context
+            .broker
+            .add_consumer(session, asked.from, spec, context.queues);
         self.consumers.insert(number, consumer);
         self.answers.start_after(number);
         Ok(number)
@@ -84,17 +90,29 @@ impl Client {
     ) -> Result<(), Error> {
         context.queues.open_destination(&to)?;
         let number = self.open_consumer(context.queues)?;
-        let spec = SubscriberSpec { is_browser: true, no_ack: true, ..SubscriberSpec::default() };
-        let mut consumer = Consumer { forwards: Some((to, due)), ..Consumer::new(spec) };
+        let spec = SubscriberSpec {
+            is_browser: true,
+            no_ack: true,
+            ..SubscriberSpec::default()
+        };
+        let mut consumer = Consumer {
+            forwards: Some((to, due)),
+            ..Consumer::new(spec)
+        };
         // Without a scheduler there is nothing to list.
-        consumer.read(self.session(number), jms::SCHEDULER, None, context.queues).ok();
+        consumer
+            .read(self.session(number), jms::SCHEDULER, None, context.queues)
+            .ok();
         self.consumers.insert(number, consumer);
         self.start(number, context);
         Ok(())
     }
 
     fn open_consumer(&mut self, queues: &mut Queues) -> Result<ConsumerNumber, Error> {
-        let number = self.last_consumer.checked_add(1).filter(|_| self.consumers.len() < OBJECTS_MAX);
+        let number = self
+            .last_consumer
+            .checked_add(1)
+            .filter(|_| self.consumers.len() < OBJECTS_MAX);
         self.last_consumer =
             number.ok_or_else(|| Error::too_many("consumers of a connection", OBJECTS_MAX))?;
         queues.open_session(self.session(self.last_consumer));
@@ -105,8 +123,14 @@ impl Client {
         self.logged_in()?;
         check_parts(&asked.from)?;
         let refuse = |text: &str| Err(Exception::InvalidDestination.because(text));
-        if asked.durable.as_ref().is_some_and(|name| name.is_empty() || name.len() > NAME_BYTES_MAX) {
-            return Err(Error::new(format!("A subscription's name has 1 to {NAME_BYTES_MAX} bytes")));
+        if asked
+            .durable
+            .as_ref()
+            .is_some_and(|name| name.is_empty() || name.len() > NAME_BYTES_MAX)
+        {
+            return Err(Error::new(format!(
+                "A subscription's name has 1 to {NAME_BYTES_MAX} bytes"
+            )));
         }
         for part in &asked.from {
             if part.kind.is_temporary() {
@@ -116,10 +140,14 @@ impl Client {
                 return refuse("Only a queue can be browsed");
             }
             if asked.durable.is_some() && part.kind.is_queue() {
-                return refuse("Invalid Subscription: cannot durably subscribe to a Queue destination!");
+                return refuse(
+                    "Invalid Subscription: cannot durably subscribe to a Queue destination!",
+                );
             }
             if asked.durable.is_some() && (part.is_advisory() || part.kind.is_temporary()) {
-                return refuse("Cannot create a durable subscription for an advisory or a temporary Topic");
+                return refuse(
+                    "Cannot create a durable subscription for an advisory or a temporary Topic",
+                );
             }
         }
         Ok(())
@@ -132,26 +160,38 @@ impl Client {
         consumer: &mut Consumer,
         context: &mut Context,
     ) -> Result<(), Error> {
-        let (queues, topics): (Vec<_>, Vec<_>) = asked.from.iter().partition(|part| part.kind.is_queue());
+        let (queues, topics): (Vec<_>, Vec<_>) =
+            asked.from.iter().partition(|part| part.kind.is_queue());
         for queue in queues.iter().filter(|queue| !reads_many_queues(queue)) {
             consumer.read(session, &queue.key(), Some(queue), context.queues)?;
         }
         if queues.iter().any(|queue| reads_many_queues(queue)) {
-            let fits = |name: &Address| queues.iter().any(|it| reads_many_queues(it) && it.matches(name));
+            let fits = |name: &Address| {
+                queues
+                    .iter()
+                    .any(|it| reads_many_queues(it) && it.matches(name))
+            };
             for queue in Vec::from_iter(public_queues(context.queues).filter(fits)) {
                 // A queue that AMQP has made can refuse it.
-                consumer.read(session, &queue.name, None, context.queues).ok();
+                consumer
+                    .read(session, &queue.name, None, context.queues)
+                    .ok();
             }
         }
         if topics.is_empty() {
             return Ok(());
         }
-        let queue = context.queues.atomically(|queues| self.open_subscription(asked, &topics, queues))?;
+        let queue = context
+            .queues
+            .atomically(|queues| self.open_subscription(asked, &topics, queues))?;
         if topics.iter().any(|topic| topic.is_advisory()) {
             context.broker.replay(&topics, &queue, context.queues);
         }
         // The queue has applied the selector.
-        let spec = SubscriberSpec { selector: None, ..consumer.spec.clone() };
+        let spec = SubscriberSpec {
+            selector: None,
+            ..consumer.spec.clone()
+        };
         let source = context.queues.subscribe(session, &queue, &spec)?;
         consumer.sources.push((source, None));
         consumer.subscription = Some(source);
@@ -170,20 +210,31 @@ impl Client {
         let is_durable = asked.durable.is_some();
         let arguments = [
             (jms::TOPICS, Some(&*list)),
-            (jms::SELECTOR, Some(&*asked.selector).filter(|text| !text.is_empty())),
+            (
+                jms::SELECTOR,
+                Some(&*asked.selector).filter(|text| !text.is_empty()),
+            ),
             (jms::NO_LOCAL, asked.no_local.then_some(&*client_id)),
             (jms::CLIENT_ID, Some(&*client_id)),
             (jms::SUBSCRIPTION_NAME, asked.durable.as_deref()),
             // Not the virtual host's default: a quorum queue would store all messages, and limit their deliveries.
             ("x-queue-type", Some("classic")),
         ];
-        let arguments: Table =
-            arguments.into_iter().filter_map(|(name, it)| Some((name, Value::text(it?)))).collect();
+        let arguments: Table = arguments
+            .into_iter()
+            .filter_map(|(name, it)| Some((name, Value::text(it?))))
+            .collect();
         let queue = match &asked.durable {
             Some(name) => durable_queue(&client_id, name),
-            None => format!("{}{}.{}", Address::SUBSCRIPTION, self.id.0, self.last_consumer),
+            None => format!(
+                "{}{}.{}",
+                Address::SUBSCRIPTION,
+                self.id.0,
+                self.last_consumer
+            ),
         };
-        if let (Some(old), Some(name)) = (queues.queue(queues.jms_vhost(), &queue), &asked.durable) {
+        if let (Some(old), Some(name)) = (queues.queue(queues.jms_vhost(), &queue), &asked.durable)
+        {
             if old.consumers > 0 {
                 return Err(Error::new(format!(
                     "Durable consumer is in use for client: {client_id} and subscriptionName: {name}"
@@ -193,20 +244,36 @@ impl Client {
                 queues.delete_queue(session, &queue, false, false)?;
             }
         }
-        let spec =
-            QueueSpec { durable: is_durable, exclusive: !is_durable, auto_delete: !is_durable, arguments };
+        let spec = QueueSpec {
+            durable: is_durable,
+            exclusive: !is_durable,
+            auto_delete: !is_durable,
+            arguments,
+        };
         queues.declare_queue(session, &queue, Some(spec))?;
         for topic in topics {
             if topic.is_advisory() {
-                let spec = ExchangeSpec { kind: "topic".into(), internal: true, ..ExchangeSpec::default() };
+                let spec = ExchangeSpec {
+                    kind: "topic".into(),
+                    internal: true,
+                    ..ExchangeSpec::default()
+                };
                 queues.declare_exchange(session, jms::ADVISORIES, Some(spec))?;
             }
-            let key = if topic.kind == AddressKind::TempTopic { Bytes::new() } else { topic.binding_key() };
+            let key = if topic.kind == AddressKind::TempTopic {
+                Bytes::new()
+            } else {
+                topic.binding_key()
+            };
             let destination = Destination::Queue((*queue).into());
             queues.bind(
                 session,
                 &topic.exchange(),
-                Binding { destination, key, arguments: Table::default() },
+                Binding {
+                    destination,
+                    key,
+                    arguments: Table::default(),
+                },
             )?;
         }
         Ok(queue)

@@ -17,17 +17,29 @@ pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let (mut exchanges, mut queues, mut bindings) = (Vec::new(), Vec::new(), Vec::new());
     // A shovel that reads an exchange makes its queue itself.
     let of_shovels = SortedSet::from_iter(all.shovel_queues());
-    for vhost in call.vhosts(vhost).map_err(|_| bad_request("vhost_not_found"))? {
-        let declared = all.exchanges(&vhost).filter(|it| !it.name.is_empty() && !it.name.starts_with("amq."));
+    for vhost in call
+        .vhosts(vhost)
+        .map_err(|_| bad_request("vhost_not_found"))?
+    {
+        let declared = all
+            .exchanges(&vhost)
+            .filter(|it| !it.name.is_empty() && !it.name.starts_with("amq."));
         exchanges.extend(declared.map(|exchange| topology::exchange_definition(&vhost, &exchange)));
-        let lasts = |queue: &QueueView| queue.owner.is_none() && !of_shovels.contains(&(&vhost, queue.name));
-        let declared = all.queues(&vhost).filter(|queue| queue.is_declared && lasts(queue));
+        let lasts = |queue: &QueueView| {
+            queue.owner.is_none() && !of_shovels.contains(&(&vhost, queue.name))
+        };
+        let declared = all
+            .queues(&vhost)
+            .filter(|queue| queue.is_declared && lasts(queue));
         queues.extend(declared.map(|queue| topology::queue_definition(&vhost, &queue)));
-        let lasting = all.bindings(&vhost).filter(|(_, binding)| match &binding.destination {
-            Destination::Queue(name) => all.queue(&vhost, name).is_some_and(|it| lasts(&it)),
-            Destination::Exchange(_) => true,
-        });
-        bindings.extend(lasting.map(|(source, it)| bindings::binding_definition(&vhost, source, it)));
+        let lasting = all
+            .bindings(&vhost)
+            .filter(|(_, binding)| match &binding.destination {
+                Destination::Queue(name) => all.queue(&vhost, name).is_some_and(|it| lasts(&it)),
+                Destination::Exchange(_) => true,
+            });
+        bindings
+            .extend(lasting.map(|(source, it)| bindings::binding_definition(&vhost, source, it)));
     }
     let mut lists = json!({
         "exchanges": exchanges,
@@ -38,8 +50,15 @@ pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     });
     let rest = match vhost {
         Some(vhost) => {
-            let lists = lists.as_object_mut().into_iter().flat_map(|lists| lists.values_mut());
-            for item in lists.filter_map(Json::as_array_mut).flatten().filter_map(Json::as_object_mut) {
+            let lists = lists
+                .as_object_mut()
+                .into_iter()
+                .flat_map(|lists| lists.values_mut());
+            for item in lists
+                .filter_map(Json::as_array_mut)
+                .flatten()
+                .filter_map(Json::as_object_mut)
+            {
                 item.remove("vhost");
             }
             json!({ "rabbitmq_definition_format": "single_virtual_host", "original_vhost_name": vhost })

@@ -12,8 +12,8 @@ use serde_json::{Value as Json, json};
 use tabmq_base::sorted::SortedSet;
 use tabmq_queues::settings::{ExchangeSettings, QueueSettings, Resource};
 use tabmq_queues::{
-    Author, ConnectionId, Destination, EXCHANGE_TYPES, Error, ExchangeSpec, Name, Options, Permission,
-    Queues, SessionId,
+    Author, ConnectionId, Destination, EXCHANGE_TYPES, Error, ExchangeSpec, Name, Options,
+    Permission, Queues, SessionId,
 };
 
 use crate::request::audit;
@@ -31,8 +31,12 @@ const LISTS: [(&str, Load); 10] = [
     ("users", |import, fields| import.user(fields)),
     ("vhosts", |import, fields| import.vhost(fields)),
     ("permissions", |import, fields| import.permission(fields)),
-    ("topic_permissions", |import, _| import.skip("tabmq has no topic permissions")),
-    ("global_parameters", |import, fields| import.global_parameter(fields)),
+    ("topic_permissions", |import, _| {
+        import.skip("tabmq has no topic permissions")
+    }),
+    ("global_parameters", |import, fields| {
+        import.global_parameter(fields)
+    }),
     ("policies", |import, fields| import.policy(fields)),
     ("exchanges", |import, fields| import.exchange(fields)),
     ("queues", |import, fields| import.queue(fields)),
@@ -64,7 +68,10 @@ pub fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
             skipped: SortedSet::new(),
             ignored: Vec::new(),
         };
-        import.all().map(|()| import.ignored).map_err(|error| bad_request(error.text))
+        import
+            .all()
+            .map(|()| import.ignored)
+            .map_err(|error| bad_request(error.text))
     };
     load(&mut scratch(call.queues, Fields(&definitions), vhost))?;
     let mut ignored = load(call.queues)?;
@@ -74,7 +81,11 @@ pub fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
     }
     // Over HTTP few clients read the body of a success. The package prints it for its own requests.
     for sentence in ignored.iter().filter(|_| host.is_known()) {
-        call.queues.warn("ignored definitions", sentence, &format!("definitions: ignored {sentence}"));
+        call.queues.warn(
+            "ignored definitions",
+            sentence,
+            &format!("definitions: ignored {sentence}"),
+        );
     }
     Ok(if ignored.is_empty() {
         Response::empty(204)
@@ -84,11 +95,19 @@ pub fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
 }
 
 fn parse(text: &str) -> Reply<Json> {
-    let json: Json = serde_json::from_str(text).map_err(|error| bad_request(format!("not JSON: {error}")))?;
+    let json: Json =
+        serde_json::from_str(text).map_err(|error| bad_request(format!("not JSON: {error}")))?;
     let names = LISTS.iter().map(|(name, _)| *name);
-    let is_known =
-        |name: &String| names.clone().chain(["rabbit_version", "rabbitmq_version"]).any(|it| it == name);
-    if !json.as_object().is_some_and(|fields| fields.is_empty() || fields.keys().any(is_known)) {
+    let is_known = |name: &String| {
+        names
+            .clone()
+            .chain(["rabbit_version", "rabbitmq_version"])
+            .any(|it| it == name)
+    };
+    if !json
+        .as_object()
+        .is_some_and(|fields| fields.is_empty() || fields.keys().any(is_known))
+    {
         let names = names.collect::<Vec<_>>().join(", ");
         return Err(bad_request(format!(
             "not definitions: they are an object with any of the lists {names}"
@@ -98,34 +117,57 @@ fn parse(text: &str) -> Reply<Json> {
 }
 
 fn list<'a>(definitions: Fields<'a>, name: &str) -> Result<&'a [Json], Error> {
-    let Some(value) = definitions.get(name) else { return Ok(&[]) };
-    value.as_array().map(Vec::as_slice).ok_or_else(|| wrong(name, "a list", value))
+    let Some(value) = definitions.get(name) else {
+        return Ok(&[]);
+    };
+    value
+        .as_array()
+        .map(Vec::as_slice)
+        .ok_or_else(|| wrong(name, "a list", value))
 }
 
 /// Empty queues with copies of what the definitions name and `real` has. What can't be copied is reported by the import.
 fn scratch(real: &Queues, definitions: Fields, vhost: Option<&str>) -> Queues {
-    let mut scratch = Queues::new(real.now(), Options { seed: 0, cache_bytes: 0 });
+    let mut scratch = Queues::new(
+        real.now(),
+        Options {
+            seed: 0,
+            cache_bytes: 0,
+        },
+    );
     let _ = scratch.loaded(real.now());
     // The defaults may have been deleted.
     let _ = (scratch.delete_vhost("/"), scratch.delete_user("guest"));
     let mut named = SortedSet::new();
-    for item in LISTS.iter().flat_map(|(name, _)| list(definitions, name).unwrap_or(&[])) {
+    for item in LISTS
+        .iter()
+        .flat_map(|(name, _)| list(definitions, name).unwrap_or(&[]))
+    {
         let text = |name: &str| item[name].as_str();
         if let Some((name, user)) = text("user").and_then(|name| Some((name, real.user(name)?))) {
             let _ = scratch.put_user(name, user.clone());
         }
         let vhost = vhost.or(text("vhost")).unwrap_or("/");
-        named.extend(["name", "source", "destination"].map(|field| (vhost, text(field).unwrap_or(""))));
+        named.extend(
+            ["name", "source", "destination"].map(|field| (vhost, text(field).unwrap_or(""))),
+        );
     }
     // Not the request's connection, so that exclusive queues are locked for it here too.
-    let mut session = SessionId { connection: ConnectionId(u64::MAX), number: 1 };
+    let mut session = SessionId {
+        connection: ConnectionId(u64::MAX),
+        number: 1,
+    };
     let mut topics = Vec::new();
     for (vhost, name) in named {
-        let Some(spec) = real.vhost(vhost) else { continue };
+        let Some(spec) = real.vhost(vhost) else {
+            continue;
+        };
         if scratch.vhost(vhost).is_none() {
             session.connection.0 -= 1;
-            let _ =
-                (scratch.put_vhost(vhost, spec.clone()), open_session(&mut scratch, session, vhost, None));
+            let _ = (
+                scratch.put_vhost(vhost, spec.clone()),
+                open_session(&mut scratch, session, vhost, None),
+            );
             // They count towards the limit.
             for (name, policy) in real.policies(vhost) {
                 let _ = scratch.store_policy(vhost, name, policy.clone());
@@ -137,7 +179,10 @@ fn scratch(real: &Queues, definitions: Fields, vhost: Option<&str>) -> Queues {
         match real.queue(vhost, name) {
             Some(queue) if queue.is_declared => {
                 let mut spec = queue.spec.clone();
-                spec.arguments.set("x-queue-type", tabmq_queues::Value::text(queue.settings.kind.as_str()));
+                spec.arguments.set(
+                    "x-queue-type",
+                    tabmq_queues::Value::text(queue.settings.kind.as_str()),
+                );
                 let _ = scratch.declare_queue(session, name, Some(spec));
             }
             Some(topic) => topics.push((topic.name.clone(), 0)),
@@ -167,10 +212,16 @@ struct Import<'a> {
 impl Import<'_> {
     fn all(&mut self) -> Result<(), Error> {
         let definitions = self.definitions;
-        let (skipped, loaded) = LISTS.split_at(if self.vhost.is_some() { GLOBAL_LISTS } else { 0 });
+        let (skipped, loaded) = LISTS.split_at(if self.vhost.is_some() {
+            GLOBAL_LISTS
+        } else {
+            0
+        });
         for (name, _) in skipped {
             if !list(definitions, name)?.is_empty() {
-                self.ignored.push(format!("{name}: they are not loaded into a single virtual host"));
+                self.ignored.push(format!(
+                    "{name}: they are not loaded into a single virtual host"
+                ));
             }
         }
         for (name, load) in loaded {
@@ -180,9 +231,16 @@ impl Import<'_> {
                     Json::Object(_) => load(self, Fields(item)),
                     _ => self.skip("it is not an object"),
                 };
-                loaded
-                    .map_err(|error| invalid(format!("{}: {}", label(name, at, item), one_line(&error))))?;
-                audit::fields(self.queues, name, item, &["type", "limits"], &label(name, at, item));
+                loaded.map_err(|error| {
+                    invalid(format!("{}: {}", label(name, at, item), one_line(&error)))
+                })?;
+                audit::fields(
+                    self.queues,
+                    name,
+                    item,
+                    &["type", "limits"],
+                    &label(name, at, item),
+                );
                 for sentence in self.ignored.iter_mut().skip(reported) {
                     *sentence = format!("{}: {sentence}", label(name, at, item));
                 }
@@ -201,7 +259,8 @@ impl Import<'_> {
             // The export of a single virtual host describes that host in `metadata`.
             let is_section = value.is_array() || value.is_object() && name != "metadata";
             if !is_known && is_section && audit::is_set(value) {
-                self.ignored.push(format!("{name}: tabmq knows no such list"));
+                self.ignored
+                    .push(format!("{name}: tabmq knows no such list"));
             }
         }
     }
@@ -215,31 +274,43 @@ impl Import<'_> {
     fn user(&mut self, fields: Fields) -> Result<(), Error> {
         self.report_limits(fields);
         let (user, flaw) = accounts::user_of(fields, self.queues)?;
-        self.ignored.extend(flaw.map(|flaw| format!("its password, so the user can't log in: {flaw}")));
+        self.ignored
+            .extend(flaw.map(|flaw| format!("its password, so the user can't log in: {flaw}")));
         self.queues.put_user(fields.name("name")?, user).map(drop)
     }
 
     fn vhost(&mut self, fields: Fields) -> Result<(), Error> {
         self.report_limits(fields);
-        accounts::add_vhost(self.queues, fields.name("name")?, accounts::vhost_of(fields)?, self.by.as_ref())
-            .map(drop)
+        accounts::add_vhost(
+            self.queues,
+            fields.name("name")?,
+            accounts::vhost_of(fields)?,
+            self.by.as_ref(),
+        )
+        .map(drop)
     }
 
     fn report_limits(&mut self, fields: Fields) {
         if fields.get("limits").is_some_and(audit::is_set) {
-            self.ignored.push("its limits, which tabmq does not have".into());
+            self.ignored
+                .push("its limits, which tabmq does not have".into());
         }
     }
 
     fn permission(&mut self, fields: Fields) -> Result<(), Error> {
         let (vhost, user) = (self.open(fields)?, fields.name("user")?);
         if self.queues.user(user).is_none() {
-            return Err(invalid(format!("there is no user '{user}'. Add it to the list users")));
+            return Err(invalid(format!(
+                "there is no user '{user}'. Add it to the list users"
+            )));
         }
         fields.require(&["configure", "write", "read"])?;
         // PCRE has more than the patterns here, such as recursion.
         match accounts::permission_of(fields) {
-            Ok(permission) => self.queues.put_permission(&vhost, user, permission).map(drop),
+            Ok(permission) => self
+                .queues
+                .put_permission(&vhost, user, permission)
+                .map(drop),
             Err(error) => self.skip(one_line(&error)),
         }
     }
@@ -248,17 +319,23 @@ impl Import<'_> {
         let vhost = self.open(fields)?;
         let stored = accounts::policy_of(fields).and_then(|policy| {
             // The file's own queues and exchanges are loaded later.
-            let items = ["exchanges", "queues"].map(|name| list(self.definitions, name).unwrap_or(&[]));
+            let items =
+                ["exchanges", "queues"].map(|name| list(self.definitions, name).unwrap_or(&[]));
             let own = items.into_iter().flatten();
-            let own = own.filter(|item| self.vhost.or(item["vhost"].as_str()).unwrap_or("/") == &*vhost);
+            let own =
+                own.filter(|item| self.vhost.or(item["vhost"].as_str()).unwrap_or("/") == &*vhost);
             policy.check_cost(own.filter_map(|item| item["name"].as_str()))?;
-            self.queues.store_policy(&vhost, fields.name("name")?, policy)
+            self.queues
+                .store_policy(&vhost, fields.name("name")?, policy)
         });
         match stored {
             Ok(_) => Ok(()),
             Err(error) if error.text.contains("takes too many steps") => self.skip(error.text),
             // A plugin may know the key, and PCRE the pattern.
-            Err(error) if error.text.contains("not a recognised policy setting") || lacks_pattern(fields) => {
+            Err(error)
+                if error.text.contains("not a recognised policy setting")
+                    || lacks_pattern(fields) =>
+            {
                 self.skip(one_line(&error))
             }
             Err(error) => Err(error),
@@ -281,9 +358,16 @@ impl Import<'_> {
             return self.skip(lacking_component(component));
         }
         let (vhost, name) = (self.open(fields)?, fields.name("name")?);
-        let author = Author { user: None, amqp_ports: self.amqp_ports };
+        let author = Author {
+            user: None,
+            amqp_ports: self.amqp_ports,
+        };
         parameters::shovel_of(fields)
-            .and_then(|value| self.queues.put_parameter(&vhost, SHOVEL, name, value, author).map(drop))
+            .and_then(|value| {
+                self.queues
+                    .put_parameter(&vhost, SHOVEL, name, value, author)
+                    .map(drop)
+            })
             .or_else(|error| self.skip(one_line(&error)))
     }
 
@@ -291,15 +375,27 @@ impl Import<'_> {
         let (vhost, name) = (self.open(fields)?, fields.name("name")?);
         fields.required("type")?;
         let spec = topology::exchange_of(fields, true)?;
-        let resource = Resource { what: "exchange", name, vhost: &vhost };
+        let resource = Resource {
+            what: "exchange",
+            name,
+            vhost: &vhost,
+        };
         match self.queues.exchange(&vhost, name) {
-            Some(old) => self.report_kept(ExchangeSettings::check_equivalent(resource, old.spec, &spec)),
+            Some(old) => self.report_kept(ExchangeSettings::check_equivalent(
+                resource, old.spec, &spec,
+            )),
             None if name.starts_with("amq.") => self.ignored.push(RESERVED.into()),
             None if lacks_type(&spec) => {
-                self.ignored.push(format!("tabmq has no exchange type '{:.255}'", routing_type(&spec)));
-                self.skipped.insert((vhost, Destination::Exchange(name.into())));
+                self.ignored.push(format!(
+                    "tabmq has no exchange type '{:.255}'",
+                    routing_type(&spec)
+                ));
+                self.skipped
+                    .insert((vhost, Destination::Exchange(name.into())));
             }
-            None => self.queues.declare_exchange(self.session, name, Some(spec))?,
+            None => self
+                .queues
+                .declare_exchange(self.session, name, Some(spec))?,
         }
         Ok(())
     }
@@ -309,26 +405,41 @@ impl Import<'_> {
         let mut spec = topology::queue_of(fields, true)?;
         // `rabbitmqctl export_definitions` writes the type beside the arguments, and some versions write its Erlang module.
         let argument = spec.arguments.get("x-queue-type");
-        let kind = argument.map_or(fields.text("type")?, tabmq_queues::Value::as_str).unwrap_or("");
-        match kind.trim_start_matches("rabbit_").trim_end_matches("_queue") {
+        let kind = argument
+            .map_or(fields.text("type")?, tabmq_queues::Value::as_str)
+            .unwrap_or("");
+        match kind
+            .trim_start_matches("rabbit_")
+            .trim_end_matches("_queue")
+        {
             own @ ("classic" | "quorum" | "stream") => {
                 let own = tabmq_queues::Value::text(own);
                 spec.arguments.set("x-queue-type", own);
             }
             _ if kind.starts_with("rabbit_") => {
-                self.skipped.insert((vhost, Destination::Queue(name.into())));
+                self.skipped
+                    .insert((vhost, Destination::Queue(name.into())));
                 return self.skip(format!("tabmq has no queue type '{kind:.255}'"));
             }
             _ => {}
         }
-        let resource = Resource { what: "queue", name, vhost: &vhost };
-        match self.queues.queue(&vhost, name).filter(|queue| queue.is_declared) {
+        let resource = Resource {
+            what: "queue",
+            name,
+            vhost: &vhost,
+        };
+        match self
+            .queues
+            .queue(&vhost, name)
+            .filter(|queue| queue.is_declared)
+        {
             _ if name.is_empty() => return Err(invalid("the queue needs a name")),
             _ if name.starts_with("amq.") => self.ignored.push(RESERVED.into()),
             Some(old) => {
-                if let (Some(kind), None) =
-                    (old.spec.arguments.get("x-queue-type"), spec.arguments.get("x-queue-type"))
-                {
+                if let (Some(kind), None) = (
+                    old.spec.arguments.get("x-queue-type"),
+                    spec.arguments.get("x-queue-type"),
+                ) {
                     spec.arguments.set("x-queue-type", kind.clone());
                 }
                 self.report_kept(QueueSettings::check_equivalent(resource, old.spec, &spec));
@@ -337,7 +448,8 @@ impl Import<'_> {
                 // Such as a quorum queue that is not durable. RabbitMQ passes over it too.
                 Err(error) if error.text.starts_with("invalid property") => {
                     self.ignored.push(error.text);
-                    self.skipped.insert((vhost, Destination::Queue(name.into())));
+                    self.skipped
+                        .insert((vhost, Destination::Queue(name.into())));
                 }
                 declared => drop(declared?),
             },
@@ -346,11 +458,19 @@ impl Import<'_> {
     }
 
     fn report_kept(&mut self, equivalent: Result<(), Error>) {
-        self.ignored.extend(equivalent.err().map(|error| format!("it exists, and stays as it is: {error}")));
+        self.ignored.extend(
+            equivalent
+                .err()
+                .map(|error| format!("it exists, and stays as it is: {error}")),
+        );
     }
 
     fn binding(&mut self, fields: Fields) -> Result<(), Error> {
-        let (vhost, source, name) = (self.open(fields)?, fields.name("source")?, fields.name("destination")?);
+        let (vhost, source, name) = (
+            self.open(fields)?,
+            fields.name("source")?,
+            fields.name("destination")?,
+        );
         let is_reserved =
             |name: &str| name.starts_with("amq.") && self.queues.exchange(&vhost, name).is_none();
         if is_reserved(source) || is_reserved(name) {
@@ -359,10 +479,19 @@ impl Import<'_> {
         let destination = match fields.required("destination_type")? {
             "queue" => Destination::Queue(name.into()),
             "exchange" => Destination::Exchange(name.into()),
-            other => return Err(wrong("destination_type", "queue or exchange", &other.into())),
+            other => {
+                return Err(wrong(
+                    "destination_type",
+                    "queue or exchange",
+                    &other.into(),
+                ));
+            }
         };
         let ends = [Destination::Exchange(source.into()), destination.clone()];
-        if ends.into_iter().any(|end| self.skipped.contains(&(vhost.clone(), end))) {
+        if ends
+            .into_iter()
+            .any(|end| self.skipped.contains(&(vhost.clone(), end)))
+        {
             return self.skip("one of its ends was not loaded");
         }
         let binding = bindings::binding_of(fields, destination)?;
@@ -374,7 +503,8 @@ impl Import<'_> {
                 let text = format!(
                     "ignored the binding of '{name}' to the default exchange, which routes only by the names of queues."
                 );
-                self.queues.warn("bindings to the default exchange", name, &text);
+                self.queues
+                    .warn("bindings to the default exchange", name, &text);
                 Ok(())
             }
             (_, Destination::Exchange(_)) if name.is_empty() => {
@@ -388,7 +518,9 @@ impl Import<'_> {
     fn open(&mut self, fields: Fields) -> Result<Name, Error> {
         let vhost = self.vhost.or(fields.text("vhost")?).unwrap_or("/");
         if self.queues.vhost(vhost).is_none() {
-            return Err(invalid(format!("there is no virtual host '{vhost}'. Add it to the list vhosts")));
+            return Err(invalid(format!(
+                "there is no virtual host '{vhost}'. Add it to the list vhosts"
+            )));
         }
         if self.opened.as_deref() != Some(vhost) {
             open_session(self.queues, self.session, vhost, None)?;
@@ -400,12 +532,19 @@ impl Import<'_> {
 const RESERVED: &str = "names that begin with 'amq.' are reserved";
 
 fn lacks_pattern(policy: Fields) -> bool {
-    policy.0["pattern"].as_str().is_some_and(|pattern| Permission::new(pattern, "", "").is_err())
+    policy.0["pattern"]
+        .as_str()
+        .is_some_and(|pattern| Permission::new(pattern, "", "").is_err())
 }
 
 fn routing_type(spec: &ExchangeSpec) -> &str {
-    let delayed = spec.arguments.get("x-delayed-type").filter(|_| spec.kind == "x-delayed-message");
-    delayed.and_then(tabmq_queues::Value::as_str).unwrap_or(&spec.kind)
+    let delayed = spec
+        .arguments
+        .get("x-delayed-type")
+        .filter(|_| spec.kind == "x-delayed-message");
+    delayed
+        .and_then(tabmq_queues::Value::as_str)
+        .unwrap_or(&spec.kind)
 }
 
 /// True for the type of a plugin. Any other unknown type is a mistake.
@@ -417,15 +556,28 @@ fn lacks_type(spec: &ExchangeSpec) -> bool {
 /// `queues[2] 'orders'`, or `bindings[0] 'events' -> 'orders'`.
 fn label(list: &str, at: usize, item: &Json) -> String {
     let quoted = |field: &str| item[field].as_str().map(|name| format!(" '{name:.255}'"));
-    let ends = quoted("source").zip(quoted("destination")).map(|(source, to)| format!("{source} ->{to}"));
-    format!("{list}[{at}]{}", ends.or(quoted("name")).or(quoted("user")).unwrap_or_default())
+    let ends = quoted("source")
+        .zip(quoted("destination"))
+        .map(|(source, to)| format!("{source} ->{to}"));
+    format!(
+        "{list}[{at}]{}",
+        ends.or(quoted("name"))
+            .or(quoted("user"))
+            .unwrap_or_default()
+    )
 }
 
 /// The reason, for a person and on one line.
 fn one_line(error: &Error) -> String {
     let text = &error.text;
-    match text.strip_prefix("[{key_missing,").and_then(|rest| rest.strip_suffix("}]")) {
-        Some(field) => format!("'{}' is missing", field.replace("},{key_missing,", "' is missing, and '")),
+    match text
+        .strip_prefix("[{key_missing,")
+        .and_then(|rest| rest.strip_suffix("}]"))
+    {
+        Some(field) => format!(
+            "'{}' is missing",
+            field.replace("},{key_missing,", "' is missing, and '")
+        ),
         None if text == "tags_not_present" => "'tags' is missing".into(),
         None if text == "null_not_allowed" => "an argument is null. Leave it out".into(),
         None => text.trim().replace("\n\n", ": "),

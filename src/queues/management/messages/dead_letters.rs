@@ -12,18 +12,26 @@ pub type MoveBack = fn(&mut Queues, SessionId, &Message) -> bool;
 
 /// Moves a dead letter of AMQP, by its header `x-death`.
 pub fn move_back(queues: &mut Queues, session: SessionId, dead_letter: &Message) -> bool {
-    before_death(dead_letter)
-        .is_some_and(|(queue, message)| queues.publish_to_queue(session, queue, message) == Ok(true))
+    before_death(dead_letter).is_some_and(|(queue, message)| {
+        queues.publish_to_queue(session, queue, message) == Ok(true)
+    })
 }
 
 /// The queue in which a dead letter has died last, and the message with the exchange and routing key that it had there.
 fn before_death(dead_letter: &Message) -> Option<(&str, Message)> {
-    let Value::Array(deaths) = dead_letter.properties.headers.as_ref()?.get("x-death")? else { return None };
-    let Value::Table(death) = deaths.first()? else { return None };
+    let Value::Array(deaths) = dead_letter.properties.headers.as_ref()?.get("x-death")? else {
+        return None;
+    };
+    let Value::Table(death) = deaths.first()? else {
+        return None;
+    };
     let mut message = dead_letter.clone();
     // Any client can write this header, so its values may be anything.
     let is_short = |bytes: &[u8]| bytes.len() <= crate::request::json::SHORT_BYTES_MAX;
-    if let Some(exchange) = death.get("exchange").and_then(Value::as_str).filter(|it| is_short(it.as_bytes()))
+    if let Some(exchange) = death
+        .get("exchange")
+        .and_then(Value::as_str)
+        .filter(|it| is_short(it.as_bytes()))
     {
         message.exchange = exchange.into();
     }
@@ -39,13 +47,16 @@ fn before_death(dead_letter: &Message) -> Option<(&str, Message)> {
 /// The destination of a JMS dead letter before its death.
 pub fn died_in(message: &Message) -> Option<Address> {
     fields::integer(message, ORIGINAL_EXPIRATION)?;
-    let original = std::str::from_utf8(fields::text(message, fields::ORIGINAL_DESTINATION)?).ok()?;
+    let original =
+        std::str::from_utf8(fields::text(message, fields::ORIGINAL_DESTINATION)?).ok()?;
     Some(Address::parse(original, AddressKind::Queue))
 }
 
 /// As in ActiveMQ, a dead letter of a topic goes to all of the topic's subscriptions.
 pub fn send_back(queues: &mut Queues, session: SessionId, dead_letter: &Message) -> bool {
-    let Some(to) = died_in(dead_letter) else { return false };
+    let Some(to) = died_in(dead_letter) else {
+        return false;
+    };
     let mut message = dead_letter.clone();
     if let Some(headers) = &mut message.properties.headers {
         for name in [fields::ORIGINAL_DESTINATION, ORIGINAL_EXPIRATION, CAUSE] {

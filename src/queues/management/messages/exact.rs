@@ -25,11 +25,17 @@ pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: 
     let mut properties = message.properties.clone();
     amqp1::drop_sections(&mut properties);
     let mut fields = Map::new();
-    let mut add =
-        |name: &str, value: Option<Json>| fields.extend(value.map(|value| (name.to_owned(), value)));
+    let mut add = |name: &str, value: Option<Json>| {
+        fields.extend(value.map(|value| (name.to_owned(), value)))
+    };
     add("delivery_mode", properties.delivery_mode.map(Json::from));
     add("priority", properties.priority.map(Json::from));
-    add("timestamp", properties.timestamp.map(|seconds| seconds.to_string().into()));
+    add(
+        "timestamp",
+        properties
+            .timestamp
+            .map(|seconds| seconds.to_string().into()),
+    );
     for (name, text) in texts(&mut properties) {
         add(name, text.as_deref().map(text_json));
     }
@@ -45,7 +51,9 @@ pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: 
     if amqp1::has_sections(&message.properties) {
         json["has_sections"] = true.into();
     }
-    if let Some((text, is_binary)) = amqp1::bytes_in(message).filter(|(text, _)| text.end <= body_bytes) {
+    if let Some((text, is_binary)) =
+        amqp1::bytes_in(message).filter(|(text, _)| text.end <= body_bytes)
+    {
         json["text"] = Json::Array(vec![text.start.into(), text.end.into()]);
         json["is_binary"] = is_binary.into();
     } else if message.body.len() == body_bytes
@@ -59,26 +67,53 @@ pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: 
 /// The reverse of `message_json`. It refuses a body that is cut.
 pub fn message_of(fields: Fields) -> Result<Message, Error> {
     let body = base64_of("payload", fields.get("payload").unwrap_or(&Json::Null))?;
-    if fields.natural("payload_bytes", u64::MAX)?.is_some_and(|bytes| bytes != body.len() as u64) {
+    if fields
+        .natural("payload_bytes", u64::MAX)?
+        .is_some_and(|bytes| bytes != body.len() as u64)
+    {
         return Err(invalid("'payload_bytes' is not the size of 'payload'"));
     }
     let given = fields.object("properties")?;
-    let byte = |name| Ok::<_, Error>(given.natural(name, u8::MAX.into())?.map(|number| number as u8));
+    let byte = |name| {
+        Ok::<_, Error>(
+            given
+                .natural(name, u8::MAX.into())?
+                .map(|number| number as u8),
+        )
+    };
     let mut properties = Properties {
-        headers: fields.get("headers").map(|headers| table_of(headers, 1)).transpose()?,
+        headers: fields
+            .get("headers")
+            .map(|headers| table_of(headers, 1))
+            .transpose()?,
         delivery_mode: byte("delivery_mode")?,
         priority: byte("priority")?,
-        timestamp: given.get("timestamp").map(|seconds| number_of("timestamp", seconds)).transpose()?,
+        timestamp: given
+            .get("timestamp")
+            .map(|seconds| number_of("timestamp", seconds))
+            .transpose()?,
         ..Properties::default()
     };
     for (name, text) in texts(&mut properties) {
-        *text = given.get(name).map(|value| short_of(name, value)).transpose()?;
+        *text = given
+            .get(name)
+            .map(|value| short_of(name, value))
+            .transpose()?;
     }
     amqp1::drop_sections(&mut properties);
     check_properties(&properties)?;
-    let exchange = crate::request::json::short("exchange", fields.text("exchange")?.unwrap_or(""))?.into();
-    let routing_key = fields.get("routing_key").map(|key| short_of("routing_key", key)).transpose()?;
-    Ok(Message { exchange, routing_key: routing_key.unwrap_or_default(), properties, body })
+    let exchange =
+        crate::request::json::short("exchange", fields.text("exchange")?.unwrap_or(""))?.into();
+    let routing_key = fields
+        .get("routing_key")
+        .map(|key| short_of("routing_key", key))
+        .transpose()?;
+    Ok(Message {
+        exchange,
+        routing_key: routing_key.unwrap_or_default(),
+        properties,
+        body,
+    })
 }
 
 fn texts(properties: &mut Properties) -> [(&'static str, &mut Option<Bytes>); 10] {
@@ -104,8 +139,9 @@ pub fn text_json(bytes: &[u8]) -> Json {
 }
 
 pub fn table_json(table: &Table) -> Json {
-    let header =
-        |(name, value): &(Bytes, Value)| vec![text_json(name), value.type_name().into(), value_json(value)];
+    let header = |(name, value): &(Bytes, Value)| {
+        vec![text_json(name), value.type_name().into(), value_json(value)]
+    };
     table.0.iter().map(header).map(Json::Array).collect()
 }
 
@@ -133,19 +169,27 @@ fn table_of(json: &Json, depth: usize) -> Result<Table, Error> {
         let [name, kind, value] = list_of("a header", header)? else {
             return Err(wrong("a header", "[name, type, value]", header));
         };
-        table.0.push((short_of("a header's name", name)?, value_of(kind, value, depth)?));
+        table.0.push((
+            short_of("a header's name", name)?,
+            value_of(kind, value, depth)?,
+        ));
     }
     Ok(table)
 }
 
 fn value_of(kind: &Json, json: &Json, depth: usize) -> Result<Value, Error> {
     if depth > DEPTH_MAX {
-        return Err(invalid(format!("a table can have {DEPTH_MAX} levels at most")));
+        return Err(invalid(format!(
+            "a table can have {DEPTH_MAX} levels at most"
+        )));
     }
     let name = kind.as_str().unwrap_or("");
     Ok(match name {
         "void" => Value::Void,
-        "bool" => Value::Bool(json.as_bool().ok_or_else(|| wrong(name, "true or false", json))?),
+        "bool" => Value::Bool(
+            json.as_bool()
+                .ok_or_else(|| wrong(name, "true or false", json))?,
+        ),
         "byte" => Value::I8(number_of(name, json)?),
         "unsignedbyte" => Value::U8(number_of(name, json)?),
         "short" => Value::I16(number_of(name, json)?),
@@ -173,23 +217,38 @@ fn value_of(kind: &Json, json: &Json, depth: usize) -> Result<Value, Error> {
             }
             Value::Array(values)
         }
-        _ => return Err(wrong("a header's type", "a type of AMQP, such as longstr or long", kind)),
+        _ => {
+            return Err(wrong(
+                "a header's type",
+                "a type of AMQP, such as longstr or long",
+                kind,
+            ));
+        }
     })
 }
 
 fn list_of<'a>(name: &str, json: &'a Json) -> Result<&'a [Json], Error> {
-    json.as_array().map(Vec::as_slice).ok_or_else(|| wrong(name, "a list", json))
+    json.as_array()
+        .map(Vec::as_slice)
+        .ok_or_else(|| wrong(name, "a list", json))
 }
 
 /// A number, or its digits in a string.
 fn number_of<T: FromStr>(name: &str, json: &Json) -> Result<T, Error> {
-    let text = json.as_str().map_or_else(|| json.to_string(), str::to_owned);
-    text.parse().map_err(|_| wrong(name, "a number within the range of its type", json))
+    let text = json
+        .as_str()
+        .map_or_else(|| json.to_string(), str::to_owned);
+    text.parse()
+        .map_err(|_| wrong(name, "a number within the range of its type", json))
 }
 
 fn base64_of(name: &str, json: &Json) -> Result<Bytes, Error> {
-    let bytes = json.as_str().and_then(|text| BASE64_STANDARD.decode(text).ok());
-    bytes.map(Bytes::from).ok_or_else(|| wrong(name, "base64", json))
+    let bytes = json
+        .as_str()
+        .and_then(|text| BASE64_STANDARD.decode(text).ok());
+    bytes
+        .map(Bytes::from)
+        .ok_or_else(|| wrong(name, "base64", json))
 }
 
 fn text_of(name: &str, json: &Json) -> Result<Bytes, Error> {

@@ -10,8 +10,8 @@ use tabmq_queues::jms::{Address, AddressKind, fields};
 use tabmq_queues::settings::expiration;
 use tabmq_queues::traffic::Party;
 use tabmq_queues::{
-    Delivery, EntryState, EntryView, JmsSeparation, Message, MessageId, Name, Output, Queues, SessionId,
-    Value,
+    Delivery, EntryState, EntryView, JmsSeparation, Message, MessageId, Name, Output, Queues,
+    SessionId, Value,
 };
 
 use crate::messages::dead_letters::{MoveBack, move_back, send_back};
@@ -64,11 +64,16 @@ pub fn ids(call: &Call, vhost: &str, name: &str) -> Reply {
     let queues = &*call.queues;
     let queue = queues.queue(vhost, name).ok_or_else(not_found)?;
     if queue.topic.is_some() {
-        return Err(bad_request("The messages of a stream are the records of its topic."));
+        return Err(bad_request(
+            "The messages of a stream are the records of its topic.",
+        ));
     }
     let mut runs: Vec<(u64, u64)> = Vec::new();
     for view in queues.waiting_entries(vhost, name) {
-        if let Some((_, length)) = runs.last_mut().filter(|(first, length)| first + length == view.id.0) {
+        if let Some((_, length)) = runs
+            .last_mut()
+            .filter(|(first, length)| first + length == view.id.0)
+        {
             *length += 1;
         } else if runs.len() < RUNS_MAX {
             runs.push((view.id.0, 1));
@@ -79,7 +84,10 @@ pub fn ids(call: &Call, vhost: &str, name: &str) -> Reply {
     let delivered = queues.delivered_entries(vhost, name);
     let ready_count = queue.ready + queues.unsent_count(vhost, name);
     // Writing to a string can't fail.
-    let mut body = format!(r#"{{"ready_count":{ready_count},"unacked_count":{},"ready":["#, delivered.len());
+    let mut body = format!(
+        r#"{{"ready_count":{ready_count},"unacked_count":{},"ready":["#,
+        delivered.len()
+    );
     for (at, (first, length)) in runs.iter().enumerate() {
         let _ = write!(body, "{}{first},{length}", if at == 0 { "" } else { "," });
     }
@@ -88,17 +96,35 @@ pub fn ids(call: &Call, vhost: &str, name: &str) -> Reply {
     for (at, view) in delivered.iter().take(UNACKED_MAX).enumerate() {
         if view.holder != last.0 {
             let holder = view.holder.and_then(|id| queues.connection(id));
-            last = (view.holder, Json::from(holder.map(|it| Party::new(it.id, it.client).name)).to_string());
+            last = (
+                view.holder,
+                Json::from(holder.map(|it| Party::new(it.id, it.client).name)).to_string(),
+            );
         }
-        let _ = write!(body, "{}[{},{}]", if at == 0 { "" } else { "," }, view.id.0, last.1);
+        let _ = write!(
+            body,
+            "{}[{},{}]",
+            if at == 0 { "" } else { "," },
+            view.id.0,
+            last.1
+        );
     }
-    Ok(Response { status: 200, body: body + "]}" })
+    Ok(Response {
+        status: 200,
+        body: body + "]}",
+    })
 }
 
 pub fn delete(call: &mut Call, vhost: &str, queue: &str, id: &str) -> Reply {
     open(call, vhost)?;
-    let is_removed = call.queues.remove_message(call.session, queue, message_id(id)?)?;
-    if is_removed { Ok(Response::empty(204)) } else { Err(not_ready()) }
+    let is_removed = call
+        .queues
+        .remove_message(call.session, queue, message_id(id)?)?;
+    if is_removed {
+        Ok(Response::empty(204))
+    } else {
+        Err(not_ready())
+    }
 }
 
 impl Inspection {
@@ -108,13 +134,24 @@ impl Inspection {
         let fields = Fields(&body);
         let given = fields.get("ids").unwrap_or(&Json::Null);
         let ids = given.as_array().filter(|ids| ids.len() <= READ_MAX);
+        let ids = ids.and_then(|ids| {
+            ids.iter()
+                .map(|id| id.as_u64().map(MessageId))
+                .collect::<Option<Vec<_>>>()
+        });
         let ids =
-            ids.and_then(|ids| ids.iter().map(|id| id.as_u64().map(MessageId)).collect::<Option<Vec<_>>>());
-        let ids = ids.ok_or_else(|| wrong("ids", &format!("a list of up to {READ_MAX} ids"), given))?;
-        let shown = fields.natural("truncate", u32::MAX.into())?.map_or(usize::MAX, |bytes| bytes as usize);
+            ids.ok_or_else(|| wrong("ids", &format!("a list of up to {READ_MAX} ids"), given))?;
+        let shown = fields
+            .natural("truncate", u32::MAX.into())?
+            .map_or(usize::MAX, |bytes| bytes as usize);
         let (views, has_more) = call.queues.read_entries(call.session, queue, &ids)?;
         call.queues.barrier(call.session, false);
-        Ok(Self::Read { views: views.into(), shown, has_more, items: String::new() })
+        Ok(Self::Read {
+            views: views.into(),
+            shown,
+            has_more,
+            items: String::new(),
+        })
     }
 
     /// To the `destination` of JMS, into the `queue` with its own exchange and routing key, or else to the message's exchange.
@@ -124,23 +161,38 @@ impl Inspection {
         let fields = Fields(&body);
         let mut message = exact::message_of(fields)?;
         // `publish_to_queue` does not check it.
-        message.properties.expiration.as_deref().map(expiration).transpose()?;
+        message
+            .properties
+            .expiration
+            .as_deref()
+            .map(expiration)
+            .transpose()?;
         let (queues, session) = (&mut *call.queues, call.session);
         let is_routed = if let Some(destination) = fields.text("destination")? {
             let own = queues.jms_vhost();
             if vhost != own {
-                return Err(bad_request(format!("The destinations of JMS are in the virtual host {own}.")));
+                return Err(bad_request(format!(
+                    "The destinations of JMS are in the virtual host {own}."
+                )));
             }
-            let to =
-                Address::parse(crate::request::json::short("destination", destination)?, AddressKind::Queue);
+            let to = Address::parse(
+                crate::request::json::short("destination", destination)?,
+                AddressKind::Queue,
+            );
             message.properties.message_id = Some(queues.new_jms_id().into());
             let now = Value::I64(queues.date().0 as i64);
-            message.properties.headers.get_or_insert_default().set(fields::TIMESTAMP, now);
+            message
+                .properties
+                .headers
+                .get_or_insert_default()
+                .set(fields::TIMESTAMP, now);
             queues.check_send(&to, &message)?;
             queues.send(session, &to, message, Some(1));
             queues.last_published().1
         } else if let Some(queue) = fields.text("queue")? {
-            queues.queue(vhost, queue).ok_or_else(|| missing("queue_not_found"))?;
+            queues
+                .queue(vhost, queue)
+                .ok_or_else(|| missing("queue_not_found"))?;
             if fields.get("routing_key").is_none() {
                 message.routing_key = queue.to_owned().into();
             }
@@ -150,13 +202,25 @@ impl Inspection {
             queues.barrier(session, true);
             true
         } else {
-            queues.publish(session, message, Some(1)).map_err(channel_error)?.is_none()
+            queues
+                .publish(session, message, Some(1))
+                .map_err(channel_error)?
+                .is_none()
         };
-        Ok(Self::Publish { is_routed, id: queues.last_published().0 })
+        Ok(Self::Publish {
+            is_routed,
+            id: queues.last_published().0,
+        })
     }
 
     /// `is_retry`: the message goes back to where it has died, and else to the body's `queue`.
-    pub fn move_one(call: &mut Call, vhost: &str, queue: &str, id: &str, is_retry: bool) -> Reply<Self> {
+    pub fn move_one(
+        call: &mut Call,
+        vhost: &str,
+        queue: &str,
+        id: &str,
+        is_retry: bool,
+    ) -> Reply<Self> {
         open(call, vhost)?;
         let body = call.json()?;
         let fields = Fields(&body);
@@ -165,18 +229,38 @@ impl Inspection {
             Target::Back(if is_jms { send_back } else { move_back })
         } else {
             let target = fields.name("queue")?;
-            call.queues.queue(vhost, target).ok_or_else(|| missing("queue_not_found"))?;
+            call.queues
+                .queue(vhost, target)
+                .ok_or_else(|| missing("queue_not_found"))?;
             Target::Queue(target.into())
         };
-        call.queues.read_entries(call.session, queue, &[message_id(id)?])?;
+        call.queues
+            .read_entries(call.session, queue, &[message_id(id)?])?;
         call.queues.barrier(call.session, false);
-        Ok(Self::Move { queue: queue.into(), to, is_moved: None })
+        Ok(Self::Move {
+            queue: queue.into(),
+            to,
+            is_moved: None,
+        })
     }
 
     /// As `Transfer::output`.
-    pub fn output(&mut self, session: SessionId, output: Output, queues: &mut Queues) -> Option<Response> {
+    pub fn output(
+        &mut self,
+        session: SessionId,
+        output: Output,
+        queues: &mut Queues,
+    ) -> Option<Response> {
         match (self, output) {
-            (Self::Read { views, shown, items, .. }, Output::Delivery(_, delivery)) => {
+            (
+                Self::Read {
+                    views,
+                    shown,
+                    items,
+                    ..
+                },
+                Output::Delivery(_, delivery),
+            ) => {
                 let view = views.pop_front()?;
                 if !is_lost(&delivery) {
                     *items += if items.is_empty() { "" } else { "," };
@@ -184,25 +268,42 @@ impl Inspection {
                 }
                 None
             }
-            (Self::Read { has_more, items, .. }, Output::Barrier(_)) => {
-                Some(Response { status: 200, body: format!(r#"{{"messages":[{items}],"more":{has_more}}}"#) })
-            }
-            (Self::Publish { is_routed, id }, Output::Confirm { accepted, .. }) => Some(match accepted {
-                true => Response::json(200, &json!({ "routed": *is_routed, "id": id.0 })),
-                false => bad_request(REFUSED),
+            (
+                Self::Read {
+                    has_more, items, ..
+                },
+                Output::Barrier(_),
+            ) => Some(Response {
+                status: 200,
+                body: format!(r#"{{"messages":[{items}],"more":{has_more}}}"#),
             }),
+            (Self::Publish { is_routed, id }, Output::Confirm { accepted, .. }) => {
+                Some(match accepted {
+                    true => Response::json(200, &json!({ "routed": *is_routed, "id": id.0 })),
+                    false => bad_request(REFUSED),
+                })
+            }
             (Self::Publish { id, .. }, Output::Barrier(_)) => {
                 Some(Response::json(200, &json!({ "routed": true, "id": id.0 })))
             }
-            (Self::Move { queue, to, is_moved }, Output::Delivery(_, delivery)) if !is_lost(&delivery) => {
+            (
+                Self::Move {
+                    queue,
+                    to,
+                    is_moved,
+                },
+                Output::Delivery(_, delivery),
+            ) if !is_lost(&delivery) => {
                 let mut publish = |queues: &mut Queues| to.take(queues, session, &delivery.message);
-                *is_moved = queues.replace_message(session, queue, delivery.message_id, &mut publish);
+                *is_moved =
+                    queues.replace_message(session, queue, delivery.message_id, &mut publish);
                 None
             }
-            (Self::Move { is_moved, .. }, Output::Barrier(_)) => Some(
-                is_moved
-                    .map_or_else(not_ready, |is_moved| Response::json(200, &json!({ "moved": is_moved }))),
-            ),
+            (Self::Move { is_moved, .. }, Output::Barrier(_)) => {
+                Some(is_moved.map_or_else(not_ready, |is_moved| {
+                    Response::json(200, &json!({ "moved": is_moved }))
+                }))
+            }
             _ => None,
         }
     }
@@ -220,8 +321,15 @@ impl Target {
             Self::Back(move_back) => move_back(queues, session, message),
             Self::Queue(queue) => {
                 let (exchange, routing_key) = ("".into(), queue.to_string().into());
-                queues.publish_to_queue(session, queue, Message { exchange, routing_key, ..message.clone() })
-                    == Ok(true)
+                queues.publish_to_queue(
+                    session,
+                    queue,
+                    Message {
+                        exchange,
+                        routing_key,
+                        ..message.clone()
+                    },
+                ) == Ok(true)
             }
         }
     }
@@ -255,5 +363,8 @@ fn entry_json(view: &EntryView, message: &Message, shown: usize) -> Json {
         "delivered_before": view.was_delivered,
         "expires_at": view.expires_at.map(|at| at.0),
     });
-    merged(exact::message_json(view.id, message, message.body.len(), shown), place)
+    merged(
+        exact::message_json(view.id, message, message.body.len(), shown),
+        place,
+    )
 }

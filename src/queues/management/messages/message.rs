@@ -23,40 +23,70 @@ pub struct Format {
 pub fn message_of(fields: Fields, exchange: &str) -> Result<Message, Error> {
     fields.require(&["routing_key", "properties", "payload", "payload_encoding"])?;
     let routing_key = fields.name("routing_key")?.to_owned().into();
-    let payload = fields.0["payload"].as_str().ok_or_else(|| invalid("payload_not_string"))?;
+    let payload = fields.0["payload"]
+        .as_str()
+        .ok_or_else(|| invalid("payload_not_string"))?;
     let body = match fields.required("payload_encoding")? {
         "string" => payload.as_bytes().to_vec(),
         "base64" => {
             // Some encoders break their lines.
-            let digits: Vec<u8> = payload.bytes().filter(|byte| !byte.is_ascii_whitespace()).collect();
-            BASE64_STANDARD.decode(digits).map_err(|_| invalid("'payload' is not base64"))?
+            let digits: Vec<u8> = payload
+                .bytes()
+                .filter(|byte| !byte.is_ascii_whitespace())
+                .collect();
+            BASE64_STANDARD
+                .decode(digits)
+                .map_err(|_| invalid("'payload' is not base64"))?
         }
-        other => return Err(invalid(format!("'payload_encoding' must be string or base64, not {other}"))),
+        other => {
+            return Err(invalid(format!(
+                "'payload_encoding' must be string or base64, not {other}"
+            )));
+        }
     };
     let mut properties = properties_of(fields.object("properties")?)?;
     amqp1::drop_sections(&mut properties);
     check_properties(&properties)?;
-    Ok(Message { exchange: exchange.into(), routing_key, properties, body: body.into() })
+    Ok(Message {
+        exchange: exchange.into(),
+        routing_key,
+        properties,
+        body: body.into(),
+    })
 }
 
 pub fn check_properties(properties: &Properties) -> Result<(), Error> {
     let mut encoded = Vec::new();
     tabmq_queues::codec::write_properties(&mut encoded, properties);
     if encoded.len() > PROPERTIES_BYTES_MAX {
-        return Err(invalid(format!("'properties' can have {PROPERTIES_BYTES_MAX} bytes at most")));
+        return Err(invalid(format!(
+            "'properties' can have {PROPERTIES_BYTES_MAX} bytes at most"
+        )));
     }
     Ok(())
 }
 
 fn properties_of(fields: Fields) -> Result<Properties, Error> {
     let text = |name: &str| -> Result<Option<Bytes>, Error> {
-        fields.text(name)?.map(|text| Ok(short(name, text)?.to_owned().into())).transpose()
+        fields
+            .text(name)?
+            .map(|text| Ok(short(name, text)?.to_owned().into()))
+            .transpose()
     };
-    let byte = |name| Ok::<_, Error>(fields.natural(name, u8::MAX.into())?.map(|number| number as u8));
+    let byte = |name| {
+        Ok::<_, Error>(
+            fields
+                .natural(name, u8::MAX.into())?
+                .map(|number| number as u8),
+        )
+    };
     Ok(Properties {
         content_type: text("content_type")?,
         content_encoding: text("content_encoding")?,
-        headers: fields.get("headers").map(|_| fields.table("headers")).transpose()?,
+        headers: fields
+            .get("headers")
+            .map(|_| fields.table("headers"))
+            .transpose()?,
         delivery_mode: byte("delivery_mode")?,
         priority: byte("priority")?,
         correlation_id: text("correlation_id")?,
@@ -85,7 +115,9 @@ pub fn delivery_json(delivery: &Delivery, format: Format) -> Json {
 }
 
 pub fn payload_json(body: &[u8], format: Format) -> Json {
-    let shown = &body[..format.truncate.map_or(body.len(), |most| most.min(body.len() as u64) as usize)];
+    let shown = &body[..format
+        .truncate
+        .map_or(body.len(), |most| most.min(body.len() as u64) as usize)];
     let (payload, encoding) = match std::str::from_utf8(shown) {
         Ok(text) if !format.is_base64 => (text.to_owned(), "string"),
         _ => (BASE64_STANDARD.encode(shown), "base64"),

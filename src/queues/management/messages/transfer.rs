@@ -74,19 +74,27 @@ pub struct Retry {
 impl Transfer {
     pub fn publish(call: &mut Call, vhost: &str, exchange: &str) -> Reply<Self> {
         call.open(vhost)?;
-        call.queues.exchange(vhost, exchange).ok_or_else(|| missing("exchange_not_found"))?;
+        call.queues
+            .exchange(vhost, exchange)
+            .ok_or_else(|| missing("exchange_not_found"))?;
         let message = message_of(Fields(&call.json()?), exchange)?;
         let returned = call.queues.publish(call.session, message, Some(1));
         let returned = returned.map_err(|error| match error.kind {
-            tabmq_queues::ErrorKind::AccessRefused => bad_request(format!("403 ACCESS_REFUSED - {error}")),
+            tabmq_queues::ErrorKind::AccessRefused => {
+                bad_request(format!("403 ACCESS_REFUSED - {error}"))
+            }
             _ => channel_error(error),
         })?;
-        Ok(Self::Publish { is_routed: returned.is_none() })
+        Ok(Self::Publish {
+            is_routed: returned.is_none(),
+        })
     }
 
     pub fn get(call: &mut Call, vhost: &str, queue: &str) -> Reply<Self> {
         call.open(vhost)?;
-        call.queues.queue(vhost, queue).ok_or_else(|| missing("queue_not_found"))?;
+        call.queues
+            .queue(vhost, queue)
+            .ok_or_else(|| missing("queue_not_found"))?;
         let body = call.json()?;
         let fields = Fields(&body);
         fields.require(&["ackmode", "count", "encoding"])?;
@@ -107,7 +115,13 @@ impl Transfer {
             fields.natural("truncate", i64::MAX as u64)?,
             delivery_json,
         )?;
-        let mut get = Get { queue: queue.into(), wanted, outcome, held: Vec::new(), list };
+        let mut get = Get {
+            queue: queue.into(),
+            wanted,
+            outcome,
+            held: Vec::new(),
+            list,
+        };
         get.ask(call.session, call.queues).map_err(channel_error)?;
         call.queues.barrier(call.session, false);
         Ok(Self::Get(get))
@@ -117,7 +131,10 @@ impl Transfer {
         call.open(vhost)?;
         call.queues.queue(vhost, queue).ok_or_else(not_found)?;
         let list = List::asked_by(call, item)?;
-        let (skip, count) = (call.url.natural("skip", u64::MAX)?.unwrap_or(0), count_wanted(call)?);
+        let (skip, count) = (
+            call.url.natural("skip", u64::MAX)?.unwrap_or(0),
+            count_wanted(call)?,
+        );
         call.queues.browse(call.session, queue, skip, count)?;
         call.queues.barrier(call.session, false);
         Ok(Self::Browse(list))
@@ -129,13 +146,23 @@ impl Transfer {
         let ready = call.queues.queue(vhost, queue).ok_or_else(not_found)?.ready;
         // Moving a message into any queue is what a publish to the default exchange does.
         if let Some(user) = &call.caller.user
-            && !call.queues.permission(vhost, user).is_some_and(|it| it.allows(Access::Write, ""))
+            && !call
+                .queues
+                .permission(vhost, user)
+                .is_some_and(|it| it.allows(Access::Write, ""))
         {
             return Err(Access::Write.refused("exchange", "", vhost, user).into());
         }
-        let wanted =
-            Fields(&call.json()?).natural("count", i64::MAX as u64)?.map_or(ready, |it| it.min(ready));
-        let mut retry = Retry { vhost: vhost.into(), queue: queue.into(), wanted, retried: 0, move_back };
+        let wanted = Fields(&call.json()?)
+            .natural("count", i64::MAX as u64)?
+            .map_or(ready, |it| it.min(ready));
+        let mut retry = Retry {
+            vhost: vhost.into(),
+            queue: queue.into(),
+            wanted,
+            retried: 0,
+            move_back,
+        };
         retry.ask(call.session, call.queues)?;
         call.queues.barrier(call.session, false);
         Ok(Self::Retry(retry))
@@ -148,13 +175,20 @@ impl Transfer {
 
     /// Takes an output of the request's connection. Returns the response at the end. Then the connection must be closed, which
     /// requeues what it holds.
-    pub fn output(&mut self, session: SessionId, output: Output, queues: &mut Queues) -> Option<Response> {
+    pub fn output(
+        &mut self,
+        session: SessionId,
+        output: Output,
+        queues: &mut Queues,
+    ) -> Option<Response> {
         match (self, output) {
             (_, Output::Evicted { reason, .. }) => {
                 return Some(bad_request(format!("320 CONNECTION_FORCED - {reason}")));
             }
             (_, Output::Failed(_, error)) => return Some(error.into()),
-            (Self::Inspect(inspection), output) => return inspection.output(session, output, queues),
+            (Self::Inspect(inspection), output) => {
+                return inspection.output(session, output, queues);
+            }
             (Self::Declare(response), Output::Barrier(_)) => return Some(response.clone()),
             (Self::Publish { is_routed }, Output::Confirm { accepted, .. }) => {
                 return Some(match accepted {
@@ -182,11 +216,18 @@ impl Transfer {
                 }
                 queues.barrier(session, false);
             }
-            (Self::Retry(retry), Output::Delivery(_, delivery)) => retry.take(session, &delivery, queues),
+            (Self::Retry(retry), Output::Delivery(_, delivery)) => {
+                retry.take(session, &delivery, queues)
+            }
             (Self::Retry(retry), Output::Barrier(_)) => {
                 if !retry.ask(session, queues).unwrap_or(false) {
-                    let left = queues.queue(&retry.vhost, &retry.queue).map_or(0, |it| it.ready + it.unacked);
-                    return Some(Response::json(200, &json!({ "retried": retry.retried, "left": left })));
+                    let left = queues
+                        .queue(&retry.vhost, &retry.queue)
+                        .map_or(0, |it| it.ready + it.unacked);
+                    return Some(Response::json(
+                        200,
+                        &json!({ "retried": retry.retried, "left": left }),
+                    ));
                 }
                 // Waiting for the commit keeps a long retry from filling memory with records, and lets clients have their turn.
                 queues.barrier(session, true);
@@ -199,20 +240,36 @@ impl Transfer {
 
 /// The parameter `count` of a browse.
 pub fn count_wanted(call: &Call) -> Reply<u32> {
-    Ok(call.url.natural("count", BROWSE_COUNT_MAX)?.unwrap_or(BROWSE_COUNT) as u32)
+    Ok(call
+        .url
+        .natural("count", BROWSE_COUNT_MAX)?
+        .unwrap_or(BROWSE_COUNT) as u32)
 }
 
 impl List {
     /// In the format that the query names.
     pub fn asked_by(call: &Call, item: Item) -> Reply<Self> {
-        Self::new(call.url.get("encoding").unwrap_or("auto"), call.url.natural("truncate", u64::MAX)?, item)
+        Self::new(
+            call.url.get("encoding").unwrap_or("auto"),
+            call.url.natural("truncate", u64::MAX)?,
+            item,
+        )
     }
 
     fn new(encoding: &str, truncate: Option<u64>, item: Item) -> Reply<Self> {
         if !matches!(encoding, "auto" | "base64") {
-            return Err(bad_request("Unsupported encoding. Please use auto or base64."));
+            return Err(bad_request(
+                "Unsupported encoding. Please use auto or base64.",
+            ));
         }
-        Ok(Self { format: Format { is_base64: encoding == "base64", truncate }, item, items: String::new() })
+        Ok(Self {
+            format: Format {
+                is_base64: encoding == "base64",
+                truncate,
+            },
+            item,
+            items: String::new(),
+        })
     }
 
     fn is_full(&self) -> bool {
@@ -230,13 +287,20 @@ impl List {
     }
 
     fn response(&self) -> Response {
-        Response { status: 200, body: format!("[{}]", self.items) }
+        Response {
+            status: 200,
+            body: format!("[{}]", self.items),
+        }
     }
 }
 
 impl Get {
     /// Asks for the next message: one at a time, so that none is taken for which the response has no room. True if it will come.
-    fn ask(&mut self, session: SessionId, queues: &mut Queues) -> Result<bool, tabmq_queues::Error> {
+    fn ask(
+        &mut self,
+        session: SessionId,
+        queues: &mut Queues,
+    ) -> Result<bool, tabmq_queues::Error> {
         if self.wanted == 0 || self.list.is_full() {
             return Ok(false);
         }
@@ -247,7 +311,11 @@ impl Get {
 
 impl Retry {
     /// True if any message will come.
-    fn ask(&mut self, session: SessionId, queues: &mut Queues) -> Result<bool, tabmq_queues::Error> {
+    fn ask(
+        &mut self,
+        session: SessionId,
+        queues: &mut Queues,
+    ) -> Result<bool, tabmq_queues::Error> {
         let mut asked = 0;
         while asked < self.wanted.min(RETRY_WINDOW) && queues.get(session, &self.queue, false)? {
             asked += 1;
@@ -258,9 +326,9 @@ impl Retry {
 
     fn take(&mut self, session: SessionId, delivery: &Delivery, queues: &mut Queues) {
         queues.atomically(|queues| {
-            if queues
-                .moving(delivery.message_id, |queues| (self.move_back)(queues, session, &delivery.message))
-            {
+            if queues.moving(delivery.message_id, |queues| {
+                (self.move_back)(queues, session, &delivery.message)
+            }) {
                 queues.settle(session, delivery.id.as_slice(), Outcome::Ack);
                 self.retried += 1;
             }

@@ -31,7 +31,11 @@ fn write(value: &Value, to: &mut String) -> Option<()> {
             to.push('{');
             for (at, (key, item)) in entries.iter().enumerate() {
                 let key = scalar(key)?;
-                let key = if key.is_string() { key } else { key.to_string().into() };
+                let key = if key.is_string() {
+                    key
+                } else {
+                    key.to_string().into()
+                };
                 *to += &format!("{}{key}:", if at == 0 { "" } else { "," });
                 write(item, to)?;
             }
@@ -44,7 +48,13 @@ fn write(value: &Value, to: &mut String) -> Option<()> {
 }
 
 fn scalar(value: &Value) -> Option<Json> {
-    let float = |n: f64| if n.is_finite() { n.into() } else { n.to_string().into() };
+    let float = |n: f64| {
+        if n.is_finite() {
+            n.into()
+        } else {
+            n.to_string().into()
+        }
+    };
     Some(match value {
         Value::Null => Json::Null,
         Value::Bool(is) => (*is).into(),
@@ -54,9 +64,10 @@ fn scalar(value: &Value) -> Option<Json> {
         Value::Double(n) => float(*n),
         Value::Char(point) => char::from_u32(*point)?.to_string().into(),
         Value::Uuid(uuid) => urn(uuid).into(),
-        Value::String(bytes) | Value::Symbol(bytes) | Value::Binary(bytes) | Value::Decimal(bytes) => {
-            text_json(bytes)
-        }
+        Value::String(bytes)
+        | Value::Symbol(bytes)
+        | Value::Binary(bytes)
+        | Value::Decimal(bytes) => text_json(bytes),
         _ => value.as_integer()?.into(),
     })
 }

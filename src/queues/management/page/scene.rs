@@ -36,31 +36,50 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
     let is_drawn = |exchange: &str| {
         vhost != queues.jms_vhost() || ![jms::ADVISORIES, jms::SCHEDULER].contains(&exchange)
     };
-    let shown = Vec::from_iter(queues.queues(vhost).filter(|queue| !has_only_advisories(queue)));
+    let shown = Vec::from_iter(
+        queues
+            .queues(vhost)
+            .filter(|queue| !has_only_advisories(queue)),
+    );
     let exchanges = queues.exchanges(vhost).filter(|exchange| is_drawn(exchange.name)).map(|exchange| {
         let resource = Resource { what: "exchange", name: exchange.name, vhost };
         let settings = ExchangeSettings::new(resource, exchange.spec, exchange.policy.map(|(_, policy)| policy));
         let alternate = settings.ok().and_then(|settings| settings.alternate);
         json!({ "name": &**exchange.name, "type": &*exchange.spec.kind, "alternate_exchange": alternate.as_deref() })
     });
-    let bindings = queues.bindings(vhost).filter(|(source, _)| is_drawn(source)).map(|(source, binding)| {
-        let (kind, destination) = bindings::parts(&binding.destination);
-        json!({
-            "source": &**source,
-            "destination": destination,
-            "destination_type": kind,
-            "routing_key": text_json(&binding.key),
-            "arguments": table_json(&binding.arguments),
-        })
-    });
+    let bindings = queues
+        .bindings(vhost)
+        .filter(|(source, _)| is_drawn(source))
+        .map(|(source, binding)| {
+            let (kind, destination) = bindings::parts(&binding.destination);
+            json!({
+                "source": &**source,
+                "destination": destination,
+                "destination_type": kind,
+                "routing_key": text_json(&binding.key),
+                "arguments": table_json(&binding.arguments),
+            })
+        });
     let all_queues = shown.iter().map(|queue| {
         let waiting = queues.waiting_entries(vhost, queue.name).take(messages);
-        queue_json(queues, vhost, queue, waiting.map(|view| message_json(queues, view)).collect())
+        queue_json(
+            queues,
+            vhost,
+            queue,
+            waiting.map(|view| message_json(queues, view)).collect(),
+        )
     });
-    let consumers = shown.iter().flat_map(|queue| queues.consumers_of(vhost, queue.name)).map(|consumer| {
-        let held = queues.consumer_entries(consumer.id).take(messages);
-        consumer_json(queues, &consumer, held.map(|view| message_json(queues, view)).collect())
-    });
+    let consumers = shown
+        .iter()
+        .flat_map(|queue| queues.consumers_of(vhost, queue.name))
+        .map(|consumer| {
+            let held = queues.consumer_entries(consumer.id).take(messages);
+            consumer_json(
+                queues,
+                &consumer,
+                held.map(|view| message_json(queues, view)).collect(),
+            )
+        });
     json!({
         "exchanges": Json::from_iter(exchanges),
         "bindings": Json::from_iter(bindings),
@@ -71,12 +90,23 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
 }
 
 pub(crate) fn has_only_advisories(queue: &QueueView) -> bool {
-    let topics = queue.spec.arguments.get(jms::TOPICS).and_then(Value::as_str);
-    topics.is_some_and(|list| Address::parse_list(list, AddressKind::Topic).iter().all(Address::is_advisory))
+    let topics = queue
+        .spec
+        .arguments
+        .get(jms::TOPICS)
+        .and_then(Value::as_str);
+    topics.is_some_and(|list| {
+        Address::parse_list(list, AddressKind::Topic)
+            .iter()
+            .all(Address::is_advisory)
+    })
 }
 
 pub(crate) fn messages_wanted(call: &Call) -> Reply<usize> {
-    Ok(call.url.natural("messages", MESSAGES_MAX)?.unwrap_or(MESSAGES) as usize)
+    Ok(call
+        .url
+        .natural("messages", MESSAGES_MAX)?
+        .unwrap_or(MESSAGES) as usize)
 }
 
 /// A delivery that has not left the server counts as ready.
@@ -135,7 +165,9 @@ pub(crate) fn consumer_json(queues: &Queues, consumer: &ConsumerView, messages: 
 pub(crate) fn connections(queues: &Queues, vhost: &str) -> Json {
     let connections = clients::listed(queues).filter(|it| *it.client.vhost == *vhost);
     connections
-        .map(|it| json!({ "id": it.id.0, "name": &*it.client.name, "label": given_name(it.client) }))
+        .map(
+            |it| json!({ "id": it.id.0, "name": &*it.client.name, "label": given_name(it.client) }),
+        )
         .collect()
 }
 
@@ -143,10 +175,14 @@ pub(crate) fn message_json(queues: &Queues, view: EntryView) -> Json {
     let message = queues.message_in_memory(view.id);
     let text = message.map(|message| {
         let json = crate::messages::values::json_of(message, VALUE_BYTES_MAX);
-        let body = json.as_ref().map_or(tabmq_queues::amqp1::shown_body(message), String::as_bytes);
+        let body = json
+            .as_ref()
+            .map_or(tabmq_queues::amqp1::shown_body(message), String::as_bytes);
         let start = body.get(..TEXT_BYTES_MAX).unwrap_or(body);
         // The cut can fall within a character.
-        String::from_utf8_lossy(start).trim_end_matches('\u{fffd}').to_owned()
+        String::from_utf8_lossy(start)
+            .trim_end_matches('\u{fffd}')
+            .to_owned()
     });
     json!({
         "id": view.id.0,

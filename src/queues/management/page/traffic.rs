@@ -30,15 +30,26 @@ pub fn messages(call: &Call) -> Reply<Json> {
     let most = traffic::MESSAGES_MAX as u64;
     let after = call.url.natural("after", u64::MAX)?.unwrap_or(0);
     let window = call.url.natural("window", most)?.unwrap_or(most) as usize;
-    let (count, shown) = (call.url.natural("count", most)?.unwrap_or(COUNT) as usize, shown_bytes(call)?);
+    let (count, shown) = (
+        call.url.natural("count", most)?.unwrap_or(COUNT) as usize,
+        shown_bytes(call)?,
+    );
     let (mut items, mut steps, mut bytes, mut cut) = (Vec::new(), 0, 0, None);
-    for recorded in recording.messages().rev().take(window).filter(|recorded| recorded.version > after) {
+    for recorded in recording
+        .messages()
+        .rev()
+        .take(window)
+        .filter(|recorded| recorded.version > after)
+    {
         if items.len() >= count || steps >= STEPS_MAX || bytes >= BODY_BYTES_MAX {
             cut = Some(recorded.number);
             break;
         }
         steps += recorded.steps.len();
-        bytes += recorded.content.as_ref().map_or(0, |content| content.message.body.len().min(shown));
+        bytes += recorded
+            .content
+            .as_ref()
+            .map_or(0, |content| content.message.body.len().min(shown));
         items.push(recorded_json(call.queues, recorded, shown));
     }
     items.reverse();
@@ -57,7 +68,11 @@ pub fn messages(call: &Call) -> Reply<Json> {
 
 pub fn message(call: &Call, id: &str) -> Reply<Json> {
     let recording = recording(call)?;
-    let recorded = id.parse().ok().and_then(|id| recording.message(MessageId(id))).ok_or_else(not_found)?;
+    let recorded = id
+        .parse()
+        .ok()
+        .and_then(|id| recording.message(MessageId(id)))
+        .ok_or_else(not_found)?;
     Ok(recorded_json(call.queues, recorded, shown_bytes(call)?))
 }
 
@@ -65,19 +80,27 @@ pub fn message(call: &Call, id: &str) -> Reply<Json> {
 pub fn counts(call: &Call) -> Reply<Json> {
     let (recording, queues) = (recording(call)?, &*call.queues);
     let known = recording.clients();
-    let connected = clients::listed(queues).take(CLIENTS_MAX).map(|it| match known.get(it.id) {
-        Some(traffic) if traffic.closed_at.is_none() => client_json(traffic),
-        _ => idle_client_json(&Party::new(it.id, it.client)),
-    });
+    let connected = clients::listed(queues)
+        .take(CLIENTS_MAX)
+        .map(|it| match known.get(it.id) {
+            Some(traffic) if traffic.closed_at.is_none() => client_json(traffic),
+            _ => idle_client_json(&Party::new(it.id, it.client)),
+        });
     let is_gone = |it: &&ClientTraffic| it.closed_at.is_some() || it.party.protocol.is_none();
-    let gone = known.iter().filter(is_gone).filter(|it| queues.connection(it.party.connection).is_none());
+    let gone = known
+        .iter()
+        .filter(is_gone)
+        .filter(|it| queues.connection(it.party.connection).is_none());
     let is_used = |queue: &QueueView| {
         let has_messages = queue.counters.published > 0 || queue.is_declared && queue.ready > 0;
         (has_messages || queue.consumers > 0) && !scene::has_only_advisories(queue)
     };
-    let used = queues
-        .vhosts()
-        .flat_map(|(vhost, _)| queues.queues(vhost).filter(is_used).map(move |it| (vhost, it)));
+    let used = queues.vhosts().flat_map(|(vhost, _)| {
+        queues
+            .queues(vhost)
+            .filter(is_used)
+            .map(move |it| (vhost, it))
+    });
     let mut json = json!({
         "began_at": recording.began_at().0,
         "now": recording.now().0,
@@ -85,7 +108,10 @@ pub fn counts(call: &Call) -> Reply<Json> {
         "jms": counts_json(known.total(true)),
     });
     json["clients"] = connected.chain(gone.map(client_json)).collect();
-    json["queues"] = used.take(QUEUES_MAX).map(|(vhost, queue)| queue_json(queues, vhost, &queue)).collect();
+    json["queues"] = used
+        .take(QUEUES_MAX)
+        .map(|(vhost, queue)| queue_json(queues, vhost, &queue))
+        .collect();
     Ok(json)
 }
 
@@ -97,7 +123,10 @@ fn recording<'a>(call: &'a Call) -> Reply<&'a Recording> {
 }
 
 fn shown_bytes(call: &Call) -> Reply<usize> {
-    Ok(call.url.natural("truncate", u32::MAX.into())?.map_or(usize::MAX, |bytes| bytes as usize))
+    Ok(call
+        .url
+        .natural("truncate", u32::MAX.into())?
+        .map_or(usize::MAX, |bytes| bytes as usize))
 }
 
 fn recorded_json(queues: &Queues, recorded: &Recorded, shown: usize) -> Json {
@@ -111,9 +140,14 @@ fn recorded_json(queues: &Queues, recorded: &Recorded, shown: usize) -> Json {
         "steps_omitted": recorded.steps_omitted,
     });
     // `json!` would copy these.
-    json["content"] =
-        content.map(|it| exact::message_json(recorded.id, &it.message, it.body_bytes, shown)).into();
-    json["origin"] = recorded.origin.as_ref().map(|origin| origin_json(recorded, origin)).into();
+    json["content"] = content
+        .map(|it| exact::message_json(recorded.id, &it.message, it.body_bytes, shown))
+        .into();
+    json["origin"] = recorded
+        .origin
+        .as_ref()
+        .map(|origin| origin_json(recorded, origin))
+        .into();
     json["steps"] = recorded.steps.iter().map(step_json).collect();
     json
 }
@@ -134,23 +168,31 @@ fn origin_json(recorded: &Recorded, origin: &Routing) -> Json {
 
 fn step_json(step: &Step) -> Json {
     let (kind, mut json) = match &step.kind {
-        StepKind::Delivered { client, redelivered, needs_ack, offset } => (
+        StepKind::Delivered {
+            client,
+            redelivered,
+            needs_ack,
+            offset,
+        } => (
             "delivered",
             json!({ "client": party_json(client), "redelivered": *redelivered, "needs_ack": *needs_ack, "offset": *offset }),
         ),
-        StepKind::Acked { client, is_kept } => {
-            ("acked", json!({ "client": client.as_deref().map(party_json), "kept": *is_kept }))
-        }
-        StepKind::Rejected { client, requeue } => {
-            ("rejected", json!({ "client": party_json(client), "requeue": *requeue }))
-        }
+        StepKind::Acked { client, is_kept } => (
+            "acked",
+            json!({ "client": client.as_deref().map(party_json), "kept": *is_kept }),
+        ),
+        StepKind::Rejected { client, requeue } => (
+            "rejected",
+            json!({ "client": party_json(client), "requeue": *requeue }),
+        ),
         StepKind::Requeued => ("requeued", Json::Null),
         StepKind::DeadLettered(reason) => ("deadLettered", json!({ "reason": reason })),
         StepKind::Dropped(reason) => ("dropped", json!({ "reason": reason })),
         StepKind::Became(message) => ("became", json!({ "message": message.0 })),
         _ => ("other", Json::Null),
     };
-    (json["type"], json["at"], json["queue"]) = (kind.into(), step.at.0.into(), step.queue.as_deref().into());
+    (json["type"], json["at"], json["queue"]) =
+        (kind.into(), step.at.0.into(), step.queue.as_deref().into());
     json
 }
 
@@ -195,10 +237,13 @@ fn client_json(traffic: &ClientTraffic) -> Json {
 
 fn queue_json(queues: &Queues, vhost: &str, queue: &QueueView) -> Json {
     let unsent = queues.unsent_count(vhost, queue.name);
-    let consumers = queues.consumers_of(vhost, queue.name).take(CLIENTS_MAX).map(|consumer| {
-        let ConnectionId(connection) = consumer.session.connection;
-        json!({ "connection": connection, "unacked": queues.consumer_unacked(consumer.id) })
-    });
+    let consumers = queues
+        .consumers_of(vhost, queue.name)
+        .take(CLIENTS_MAX)
+        .map(|consumer| {
+            let ConnectionId(connection) = consumer.session.connection;
+            json!({ "connection": connection, "unacked": queues.consumer_unacked(consumer.id) })
+        });
     json!({
         "vhost": vhost,
         "name": &**queue.name,

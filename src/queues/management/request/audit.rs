@@ -8,25 +8,59 @@ use tabmq_queues::audit::Place;
 
 /// The fields of each list besides `name` and `vhost`. Some only repeat the request's path, or name the only node.
 const FIELDS: [(&str, &[&str]); 9] = [
-    ("users", &["password", "password_hash", "hashing_algorithm", "tags", "username"]),
-    ("vhosts", &["description", "tags", "default_queue_type", "metadata"]),
-    ("permissions", &["user", "username", "configure", "write", "read"]),
-    ("policies", &["pattern", "definition", "priority", "apply-to"]),
+    (
+        "users",
+        &[
+            "password",
+            "password_hash",
+            "hashing_algorithm",
+            "tags",
+            "username",
+        ],
+    ),
+    (
+        "vhosts",
+        &["description", "tags", "default_queue_type", "metadata"],
+    ),
+    (
+        "permissions",
+        &["user", "username", "configure", "write", "read"],
+    ),
+    (
+        "policies",
+        &["pattern", "definition", "priority", "apply-to"],
+    ),
     ("parameters", &["component", "value"]),
     ("global_parameters", &["value"]),
-    ("exchanges", &["type", "durable", "auto_delete", "internal", "arguments"]),
+    (
+        "exchanges",
+        &["type", "durable", "auto_delete", "internal", "arguments"],
+    ),
     ("queues", &["durable", "auto_delete", "arguments", "node"]),
     (
         "bindings",
-        &["source", "destination", "destination_type", "routing_key", "arguments", "properties_key"],
+        &[
+            "source",
+            "destination",
+            "destination_type",
+            "routing_key",
+            "arguments",
+            "properties_key",
+        ],
     ),
 ];
 
 /// `handled`: further fields that the caller reads or reports.
 pub fn fields(queues: &mut Queues, list: &str, item: &Json, handled: &[&str], owner: &dyn Display) {
-    let Some((_, known)) = FIELDS.iter().find(|(name, _)| *name == list) else { return };
+    let Some((_, known)) = FIELDS.iter().find(|(name, _)| *name == list) else {
+        return;
+    };
     for (name, value) in item.as_object().into_iter().flatten() {
-        let is_read = known.iter().chain(handled).chain(&["name", "vhost"]).any(|field| field == name);
+        let is_read = known
+            .iter()
+            .chain(handled)
+            .chain(&["name", "vhost"])
+            .any(|field| field == name);
         let repeats_argument = name == "type" && *value == item["arguments"]["x-queue-type"];
         if !is_read && !repeats_argument && is_set(value) {
             queues.ignore_setting(Place::Definitions, name, owner);

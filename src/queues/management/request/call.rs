@@ -40,7 +40,11 @@ impl Call<'_> {
     /// The body: an object, or `null` for none.
     pub fn json(&self) -> Reply<Json> {
         let text = self.text()?;
-        match serde_json::from_str(if matches!(text, "" | "undefined") { "null" } else { text }) {
+        match serde_json::from_str(if matches!(text, "" | "undefined") {
+            "null"
+        } else {
+            text
+        }) {
             Ok(json @ (Json::Object(_) | Json::Null)) => Ok(json),
             Ok(Json::String(_)) => Err(bad_request(
                 "invalid payload: the request body JSON-decoded to a string. Is the input doubly-JSON-encoded?",
@@ -63,23 +67,34 @@ impl Call<'_> {
 
     pub fn policymaker(&self, vhost: &str) -> Reply<()> {
         let may = self.caller.is_policymaker() && self.caller.has_access(vhost, self.queues);
-        allowed(may || self.caller.is_administrator(), "User not authorised to access object")
+        allowed(
+            may || self.caller.is_administrator(),
+            "User not authorised to access object",
+        )
     }
 
     pub fn global_policymaker(&self) -> Reply<()> {
-        allowed(self.caller.is_policymaker(), "User not authorised to access object")
+        allowed(
+            self.caller.is_policymaker(),
+            "User not authorised to access object",
+        )
     }
 
     /// Refuses a virtual host that is missing or not the caller's, for a request that looks something up in it.
     pub fn see(&self, vhost: &str) -> Reply<()> {
         self.queues.vhost(vhost).ok_or_else(not_found)?;
-        allowed(self.caller.is_administrator() || self.caller.has_access(vhost, self.queues), NO_ACCESS)
+        allowed(
+            self.caller.is_administrator() || self.caller.has_access(vhost, self.queues),
+            NO_ACCESS,
+        )
     }
 
     /// The virtual hosts whose names and totals the caller may know.
     pub fn visible_vhosts(&self) -> Vec<Name> {
         let names = self.queues.vhosts().map(|(name, _)| name.clone());
-        names.filter(|name| self.caller.is_monitor() || self.see(name).is_ok()).collect()
+        names
+            .filter(|name| self.caller.is_monitor() || self.see(name).is_ok())
+            .collect()
     }
 
     /// The virtual hosts of a list: the one of the path, or without one all that the caller may look into.
@@ -97,9 +112,16 @@ impl Call<'_> {
 
     /// Opens the session in a virtual host. The caller's permissions apply to it.
     pub fn open(&mut self, vhost: &str) -> Reply<()> {
-        self.queues.vhost(vhost).ok_or_else(|| missing("vhost_not_found"))?;
+        self.queues
+            .vhost(vhost)
+            .ok_or_else(|| missing("vhost_not_found"))?;
         self.see(vhost)?;
-        Ok(open_session(self.queues, self.session, vhost, self.caller.user.clone())?)
+        Ok(open_session(
+            self.queues,
+            self.session,
+            vhost,
+            self.caller.user.clone(),
+        )?)
     }
 }
 

@@ -19,7 +19,11 @@ pub struct Listener<'a> {
 
 impl Host {
     pub fn of(url: &Url) -> Self {
-        Self(url.get("tabmq_host").and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default())
+        Self(
+            url.get("tabmq_host")
+                .and_then(|text| serde_json::from_str(text).ok())
+                .unwrap_or_default(),
+        )
     }
 
     /// True if the request has come through a port.
@@ -28,18 +32,25 @@ impl Host {
     }
 
     pub fn listeners(&self) -> impl Iterator<Item = Listener<'_>> {
-        self.0["listeners"].as_array().into_iter().flatten().filter_map(|it| {
-            Some(Listener {
-                protocol: it["protocol"].as_str()?,
-                address: it["host"].as_str()?,
-                port: it["port"].as_u64()?.try_into().ok()?,
-                expires: it["expires"].as_u64(),
+        self.0["listeners"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(|it| {
+                Some(Listener {
+                    protocol: it["protocol"].as_str()?,
+                    address: it["host"].as_str()?,
+                    port: it["port"].as_u64()?.try_into().ok()?,
+                    expires: it["expires"].as_u64(),
+                })
             })
-        })
     }
 
     pub fn amqp_ports(&self) -> Vec<u16> {
-        self.listeners().filter(|it| it.protocol.starts_with("amqp")).map(|it| it.port).collect()
+        self.listeners()
+            .filter(|it| it.protocol.starts_with("amqp"))
+            .map(|it| it.port)
+            .collect()
     }
 
     /// The fields of `/api/nodes` that describe the process.

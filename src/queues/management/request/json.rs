@@ -30,7 +30,10 @@ pub fn table_json(table: &Table) -> Json {
     // Backwards, because of two equal names the first counts.
     let mut fields = Map::new();
     for (name, value) in table.0.iter().rev() {
-        fields.insert(String::from_utf8_lossy(name).into_owned(), value_json(value));
+        fields.insert(
+            String::from_utf8_lossy(name).into_owned(),
+            value_json(value),
+        );
     }
     Json::Object(fields)
 }
@@ -63,7 +66,10 @@ pub fn short<'a>(what: &str, text: &'a str) -> Result<&'a str, Error> {
     if text.len() <= SHORT_BYTES_MAX {
         return Ok(text);
     }
-    Err(invalid(format!("{what} should be less than {SHORT_BYTES_MAX} bytes, actually was {}", text.len())))
+    Err(invalid(format!(
+        "{what} should be less than {SHORT_BYTES_MAX} bytes, actually was {}",
+        text.len()
+    )))
 }
 
 /// The fields of an object in a request. A field that is `null` counts as missing. An error names the field.
@@ -76,7 +82,9 @@ impl<'a> Fields<'a> {
     }
 
     pub fn text(self, name: &str) -> Result<Option<&'a str>, Error> {
-        self.get(name).map(|value| value.as_str().ok_or_else(|| wrong(name, "a string", value))).transpose()
+        self.get(name)
+            .map(|value| value.as_str().ok_or_else(|| wrong(name, "a string", value)))
+            .transpose()
     }
 
     pub fn required(self, name: &str) -> Result<&'a str, Error> {
@@ -87,8 +95,14 @@ impl<'a> Fields<'a> {
     /// The error lists all of these fields that are missing, in RabbitMQ's form.
     pub fn require(self, names: &[&str]) -> Result<(), Error> {
         let missing = names.iter().filter(|name| self.get(name).is_none());
-        let missing: Vec<_> = missing.map(|name| format!("{{key_missing,{name}}}")).collect();
-        if missing.is_empty() { Ok(()) } else { Err(invalid(format!("[{}]", missing.join(",")))) }
+        let missing: Vec<_> = missing
+            .map(|name| format!("{{key_missing,{name}}}"))
+            .collect();
+        if missing.is_empty() {
+            Ok(())
+        } else {
+            Err(invalid(format!("[{}]", missing.join(","))))
+        }
     }
 
     /// A required text of at most `SHORT_BYTES_MAX`.
@@ -98,22 +112,30 @@ impl<'a> Fields<'a> {
 
     /// Takes `"true"` and `"false"` too, which forms send.
     pub fn flag(self, name: &str, default: bool) -> Result<bool, Error> {
-        let Some(value) = self.get(name) else { return Ok(default) };
+        let Some(value) = self.get(name) else {
+            return Ok(default);
+        };
         let flag = value.as_bool().or_else(|| value.as_str()?.parse().ok());
         flag.ok_or_else(|| wrong(name, "true or false", value))
     }
 
     /// Takes digits in a string too.
     pub fn integer(self, name: &str) -> Result<Option<i64>, Error> {
-        let Some(value) = self.get(name) else { return Ok(None) };
+        let Some(value) = self.get(name) else {
+            return Ok(None);
+        };
         let number = value.as_i64().or_else(|| value.as_str()?.parse().ok());
-        number.map(Some).ok_or_else(|| wrong(name, "a whole number", value))
+        number
+            .map(Some)
+            .ok_or_else(|| wrong(name, "a whole number", value))
     }
 
     /// A whole number from 0 to `most`.
     pub fn natural(self, name: &str, most: u64) -> Result<Option<u64>, Error> {
         let checked = |number: i64| {
-            let natural = u64::try_from(number).ok().filter(|natural| *natural <= most);
+            let natural = u64::try_from(number)
+                .ok()
+                .filter(|natural| *natural <= most);
             natural.ok_or_else(|| wrong(name, &format!("from 0 to {most}"), &number.into()))
         };
         self.integer(name)?.map(checked).transpose()
@@ -121,14 +143,22 @@ impl<'a> Fields<'a> {
 
     /// A list of strings, or one string with commas.
     pub fn tags(self, name: &str) -> Result<Option<Vec<String>>, Error> {
-        let Some(value) = self.get(name) else { return Ok(None) };
+        let Some(value) = self.get(name) else {
+            return Ok(None);
+        };
         let tags: Option<Vec<&str>> = match value {
             Json::String(text) => Some(text.split(',').collect()),
             Json::Array(tags) => tags.iter().map(Json::as_str).collect(),
             _ => None,
         };
         let tags = tags.ok_or_else(|| wrong(name, "a list of strings", value))?;
-        Ok(Some(tags.into_iter().map(str::trim).filter(|tag| !tag.is_empty()).map(str::to_owned).collect()))
+        Ok(Some(
+            tags.into_iter()
+                .map(str::trim)
+                .filter(|tag| !tag.is_empty())
+                .map(str::to_owned)
+                .collect(),
+        ))
     }
 
     /// An object. Erlang and PHP write an empty one as `[]`.
@@ -144,7 +174,10 @@ impl<'a> Fields<'a> {
 
     /// A missing table is empty.
     pub fn table(self, name: &str) -> Result<Table, Error> {
-        self.object(name)?.0.as_object().map_or(Ok(Table::default()), |fields| table_of(fields, 1))
+        self.object(name)?
+            .0
+            .as_object()
+            .map_or(Ok(Table::default()), |fields| table_of(fields, 1))
     }
 }
 
@@ -156,25 +189,34 @@ pub fn wrong(name: &str, wanted: &str, value: &Json) -> Error {
 fn table_of(fields: &Map<String, Json>, depth: usize) -> Result<Table, Error> {
     let mut table = Table::default();
     for (name, value) in fields {
-        table.0.push((Bytes::copy_from_slice(short("a key", name)?.as_bytes()), value_of(value, depth)?));
+        table.0.push((
+            Bytes::copy_from_slice(short("a key", name)?.as_bytes()),
+            value_of(value, depth)?,
+        ));
     }
     Ok(table)
 }
 
 fn value_of(json: &Json, depth: usize) -> Result<Value, Error> {
     if depth > DEPTH_MAX {
-        return Err(invalid(format!("a table can have {DEPTH_MAX} levels at most")));
+        return Err(invalid(format!(
+            "a table can have {DEPTH_MAX} levels at most"
+        )));
     }
     Ok(match json {
         Json::Null => return Err(invalid("null_not_allowed")),
         Json::Bool(is_set) => Value::Bool(*is_set),
-        Json::Number(number) => {
-            number.as_i64().map_or_else(|| Value::F64(number.as_f64().unwrap_or(0.0).to_bits()), Value::I64)
-        }
+        Json::Number(number) => number.as_i64().map_or_else(
+            || Value::F64(number.as_f64().unwrap_or(0.0).to_bits()),
+            Value::I64,
+        ),
         Json::String(text) => Value::text(text),
-        Json::Array(values) => {
-            Value::Array(values.iter().map(|value| value_of(value, depth + 1)).collect::<Result<_, _>>()?)
-        }
+        Json::Array(values) => Value::Array(
+            values
+                .iter()
+                .map(|value| value_of(value, depth + 1))
+                .collect::<Result<_, _>>()?,
+        ),
         Json::Object(fields) => Value::Table(table_of(fields, depth + 1)?),
     })
 }

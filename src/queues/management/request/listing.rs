@@ -18,9 +18,13 @@ const COLUMNS_MAX: usize = 100;
 /// The response for one thing, or for a list in its default order.
 pub fn respond(found: Json, url: &Url) -> Reply {
     let columns = columns(url, "columns")?;
-    let Json::Array(mut items) = found else { return Ok(Response::json(200, &selected(found, &columns))) };
+    let Json::Array(mut items) = found else {
+        return Ok(Response::json(200, &selected(found, &columns)));
+    };
     for path in self::columns(url, "sort")?.iter().rev() {
-        sort_short(&mut items, |one, other| compare(at(one, path), at(other, path)).is_lt());
+        sort_short(&mut items, |one, other| {
+            compare(at(one, path), at(other, path)).is_lt()
+        });
     }
     if url.is_true("sort_reverse") {
         items.reverse();
@@ -34,10 +38,17 @@ pub fn respond(found: Json, url: &Url) -> Reply {
 
 /// Paths such as `message_stats.publish`, with commas between them.
 fn columns<'a>(url: &'a Url, parameter: &str) -> Reply<Vec<Vec<&'a str>>> {
-    let paths = url.get(parameter).into_iter().flat_map(|list| list.split(','));
-    let columns: Vec<Vec<_>> = paths.map(|path| path.splitn(COLUMNS_MAX, '.').collect()).collect();
+    let paths = url
+        .get(parameter)
+        .into_iter()
+        .flat_map(|list| list.split(','));
+    let columns: Vec<Vec<_>> = paths
+        .map(|path| path.splitn(COLUMNS_MAX, '.').collect())
+        .collect();
     if columns.len() > COLUMNS_MAX {
-        return Err(bad_request(format!("'{parameter}' can name {COLUMNS_MAX} columns at most")));
+        return Err(bad_request(format!(
+            "'{parameter}' can name {COLUMNS_MAX} columns at most"
+        )));
     }
     Ok(columns)
 }
@@ -49,7 +60,11 @@ fn paged(mut items: Vec<Json>, page: &str, columns: &[Vec<&str>], url: &Url) -> 
     else {
         let size = size.unwrap_or("undefined");
         let reason = format!("Invalid pagination parameters: page number {page}, page size {size}");
-        return Err(Response::error(400, "invalid_pagination_parameters", reason));
+        return Err(Response::error(
+            400,
+            "invalid_pagination_parameters",
+            reason,
+        ));
     };
     let total = items.len();
     if let Some(name) = url.get("name") {
@@ -78,10 +93,15 @@ fn paged(mut items: Vec<Json>, page: &str, columns: &[Vec<&str>], url: &Url) -> 
 fn search(names: &[&str], wanted: &str, is_regex: bool) -> Reply<Vec<bool>> {
     if !is_regex {
         let wanted = wanted.to_ascii_lowercase();
-        return Ok(names.iter().map(|name| name.to_ascii_lowercase().contains(&wanted)).collect());
+        return Ok(names
+            .iter()
+            .map(|name| name.to_ascii_lowercase().contains(&wanted))
+            .collect());
     }
     // As in RabbitMQ, an expression that is being typed matches nothing.
-    let Ok(pattern) = Pattern::new(&format!("(?i){wanted}")) else { return Ok(vec![false; names.len()]) };
+    let Ok(pattern) = Pattern::new(&format!("(?i){wanted}")) else {
+        return Ok(vec![false; names.len()]);
+    };
     pattern.matches_each(names).filter(|_| !pattern.take_given_up()).ok_or_else(|| {
         bad_request("the expression in 'name' takes too many steps. Avoid nested repetitions such as (a+)+")
     })
@@ -93,11 +113,16 @@ fn selected(json: Json, columns: &[Vec<&str>]) -> Json {
         return json;
     }
     match json {
-        Json::Array(items) => items.into_iter().map(|item| selected(item, columns)).collect(),
+        Json::Array(items) => items
+            .into_iter()
+            .map(|item| selected(item, columns))
+            .collect(),
         Json::Object(mut fields) => {
             fields.retain(|name, value| {
-                let inner: Vec<Vec<&str>> =
-                    columns.iter().filter_map(|path| Some(path.strip_prefix(&[&**name])?.to_vec())).collect();
+                let inner: Vec<Vec<&str>> = columns
+                    .iter()
+                    .filter_map(|path| Some(path.strip_prefix(&[&**name])?.to_vec()))
+                    .collect();
                 *value = selected(value.take(), &inner);
                 !inner.is_empty()
             });

@@ -20,11 +20,19 @@ pub struct Caller {
 impl Caller {
     pub fn log_in(login: Option<&(String, String)>, queues: &Queues) -> Reply<Self> {
         let Some((name, password)) = login else {
-            return Ok(Self { user: None, tags: vec!["administrator".into()] });
+            return Ok(Self {
+                user: None,
+                tags: vec!["administrator".into()],
+            });
         };
-        let user = queues.user(name).filter(|_| queues.authenticate(name, password.as_bytes()));
+        let user = queues
+            .user(name)
+            .filter(|_| queues.authenticate(name, password.as_bytes()));
         let user = user.ok_or_else(|| Response::error(401, "not_authorized", "Not_Authorized"))?;
-        let caller = Self { user: Some(name.as_str().into()), tags: user.tags.clone() };
+        let caller = Self {
+            user: Some(name.as_str().into()),
+            tags: user.tags.clone(),
+        };
         let may = caller.is_monitor() || caller.is_policymaker() || caller.has("management");
         allowed(may, "Not management user").map(|()| caller)
     }
@@ -43,7 +51,9 @@ impl Caller {
 
     /// True if the caller has permissions in this virtual host.
     pub fn has_access(&self, vhost: &str, queues: &Queues) -> bool {
-        self.user.as_ref().is_none_or(|user| queues.permission(vhost, user).is_some())
+        self.user
+            .as_ref()
+            .is_none_or(|user| queues.permission(vhost, user).is_some())
     }
 
     /// True if this is the caller's name.
@@ -58,5 +68,9 @@ impl Caller {
 
 /// Refuses with this reason unless the caller may.
 pub fn allowed(may: bool, reason: &str) -> Reply<()> {
-    if may { Ok(()) } else { Err(not_authorised(reason)) }
+    if may {
+        Ok(())
+    } else {
+        Err(not_authorised(reason))
+    }
 }

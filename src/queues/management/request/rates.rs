@@ -32,7 +32,11 @@ const MESSAGES: &[Figure] = &[
     ("get", &[Got], None),
     ("get_no_ack", &[GotNoAck], None),
     ("get_empty", &[GotNothing], None),
-    ("deliver_get", &[Delivered, DeliveredNoAck, Got, GotNoAck], None),
+    (
+        "deliver_get",
+        &[Delivered, DeliveredNoAck, Got, GotNoAck],
+        None,
+    ),
     ("redeliver", &[Redelivered], None),
     ("ack", &[Acked], None),
 ];
@@ -42,7 +46,10 @@ pub const OF_CLIENTS: Figures = Figures("msg_rates", MESSAGES);
 pub const OF_QUEUE: Figures = Figures("msg_rates", MESSAGES.split_at(3).1);
 pub const OF_EXCHANGE: Figures = Figures(
     "msg_rates",
-    &[("publish_in", &[Published], None), ("publish_out", &[Published], Some(Unroutable))],
+    &[
+        ("publish_in", &[Published], None),
+        ("publish_out", &[Published], Some(Unroutable)),
+    ],
 );
 pub const LENGTHS: Figures = Figures(
     "lengths",
@@ -52,8 +59,13 @@ pub const LENGTHS: Figures = Figures(
         ("messages_unacknowledged", &[Unacked], None),
     ],
 );
-pub const BYTES: Figures =
-    Figures("data_rates", &[("recv_oct", &[ReceivedBytes], None), ("send_oct", &[SentBytes], None)]);
+pub const BYTES: Figures = Figures(
+    "data_rates",
+    &[
+        ("recv_oct", &[ReceivedBytes], None),
+        ("send_oct", &[SentBytes], None),
+    ],
+);
 pub const CHURN: Figures = Figures(
     "churn_rates",
     &[
@@ -82,10 +94,13 @@ impl Rates {
         let mut ranges = Vec::new();
         for Figures(kind, _) in [LENGTHS, OF_CLIENTS, BYTES, CHURN] {
             let seconds = |name| url.natural(&format!("{kind}_{name}"), AGE_MAX);
-            let (Some(age), Some(step @ 1..)) = (seconds("age")?, seconds("incr")?) else { continue };
+            let (Some(age), Some(step @ 1..)) = (seconds("age")?, seconds("incr")?) else {
+                continue;
+            };
             if age / step > RANGE_MAX {
-                let reason =
-                    format!("'{kind}_age' and '{kind}_incr' can ask for {RANGE_MAX} samples at most");
+                let reason = format!(
+                    "'{kind}_age' and '{kind}_incr' can ask for {RANGE_MAX} samples at most"
+                );
                 return Err(Response::error(400, "invalid_range_parameters", reason));
             }
             ranges.push((kind, age / step, step * 1000));
@@ -123,9 +138,15 @@ impl Rates {
         let mut fields = Map::new();
         for &(name, added, subtracted) in *figures {
             let sum = |value: &dyn Fn(&Stats, Stat) -> Option<f64>| {
-                let terms = added.iter().map(|stat| (*stat, 1.0)).chain(subtracted.map(|stat| (stat, -1.0)));
-                let mut terms = terms.flat_map(|term| objects.iter().map(move |stats| (stats, term)));
-                terms.try_fold(0.0, |sum, (stats, (stat, sign))| Some(sum + sign * value(stats, stat)?))
+                let terms = added
+                    .iter()
+                    .map(|stat| (*stat, 1.0))
+                    .chain(subtracted.map(|stat| (stat, -1.0)));
+                let mut terms =
+                    terms.flat_map(|term| objects.iter().map(move |stats| (stats, term)));
+                terms.try_fold(0.0, |sum, (stats, (stat, sign))| {
+                    Some(sum + sign * value(stats, stat)?)
+                })
             };
             let count = sum(&|stats, stat| Some(stats.get(stat) as f64)).unwrap_or_default();
             let rate = sum(&|stats, stat| Some(stats.rate(stat))).unwrap_or_default();
@@ -142,16 +163,26 @@ impl Rates {
     }
 
     /// Newest first, as far back as they are remembered.
-    fn add_samples(&self, details: &mut Json, steps: u64, step: u64, value: &dyn Fn(Instant) -> Option<f64>) {
+    fn add_samples(
+        &self,
+        details: &mut Json,
+        steps: u64,
+        step: u64,
+        value: &dyn Fn(Instant) -> Option<f64>,
+    ) {
         self.samples.set(self.samples.get() + steps + 1);
         if self.samples.get() > SAMPLES_MAX {
             return;
         }
         let times = (0..=steps).map_while(|back| last_sample(self.now).0.checked_sub(back * step));
         let samples = Vec::from_iter(times.map_while(|at| Some((at, value(Instant(at))?))));
-        let (Some((end, last)), Some((start, first))) = (samples.first(), samples.last()) else { return };
-        details["avg_rate"] = ((last - first) * 1000.0 / (end - start).max(SAMPLE_INTERVAL_MS) as f64).into();
-        details["avg"] = (samples.iter().map(|(_, value)| value).sum::<f64>() / samples.len() as f64).into();
+        let (Some((end, last)), Some((start, first))) = (samples.first(), samples.last()) else {
+            return;
+        };
+        details["avg_rate"] =
+            ((last - first) * 1000.0 / (end - start).max(SAMPLE_INTERVAL_MS) as f64).into();
+        details["avg"] =
+            (samples.iter().map(|(_, value)| value).sum::<f64>() / samples.len() as f64).into();
         let date = |at: u64| self.skew.date(Instant(at)).0;
         details["samples"] = samples
             .iter()

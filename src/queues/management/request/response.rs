@@ -18,15 +18,24 @@ pub(crate) type Reply<T = Response> = Result<T, Response>;
 impl Response {
     /// A refusal: `{ error, reason }`.
     pub fn error(status: u16, error: &str, reason: impl AsRef<str>) -> Self {
-        Self::json(status, &json!({ "error": error, "reason": reason.as_ref() }))
+        Self::json(
+            status,
+            &json!({ "error": error, "reason": reason.as_ref() }),
+        )
     }
 
     pub(crate) fn json(status: u16, body: &Json) -> Self {
-        Self { status, body: body.to_string() }
+        Self {
+            status,
+            body: body.to_string(),
+        }
     }
 
     pub(crate) fn empty(status: u16) -> Self {
-        Self { status, body: String::new() }
+        Self {
+            status,
+            body: String::new(),
+        }
     }
 
     /// The answer to a `PUT`.

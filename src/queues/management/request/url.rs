@@ -17,9 +17,14 @@ impl Url {
         let path = path.strip_suffix('/').unwrap_or(path);
         let text = |part: &str| {
             let text = unescaped(part).and_then(|bytes| String::from_utf8(bytes).ok());
-            text.ok_or_else(|| bad_request(format!("'{part}' is not UTF-8 with escapes such as %2F")))
+            text.ok_or_else(|| {
+                bad_request(format!("'{part}' is not UTF-8 with escapes such as %2F"))
+            })
         };
-        let mut url = Self { segments: path.split('/').map(text).collect::<Reply<_>>()?, query: Vec::new() };
+        let mut url = Self {
+            segments: path.split('/').map(text).collect::<Reply<_>>()?,
+            query: Vec::new(),
+        };
         for pair in query.replace('+', " ").split('&') {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             url.query.push((text(name)?, text(value)?));
@@ -33,7 +38,10 @@ impl Url {
 
     /// A parameter of the query. An empty one counts as missing.
     pub fn get(&self, name: &str) -> Option<&str> {
-        self.query.iter().find(|(key, value)| key == name && !value.is_empty()).map(|(_, value)| &**value)
+        self.query
+            .iter()
+            .find(|(key, value)| key == name && !value.is_empty())
+            .map(|(_, value)| &**value)
     }
 
     pub fn is_true(&self, name: &str) -> bool {
@@ -44,7 +52,9 @@ impl Url {
     pub fn natural(&self, name: &str, most: u64) -> Reply<Option<u64>> {
         let parse = |text: &str| {
             let number = text.parse().ok().filter(|number| *number <= most);
-            number.ok_or_else(|| bad_request(format!("'{name}' must be from 0 to {most}, not '{text}'")))
+            number.ok_or_else(|| {
+                bad_request(format!("'{name}' must be from 0 to {most}, not '{text}'"))
+            })
         };
         self.get(name).map(parse).transpose()
     }
@@ -70,7 +80,11 @@ pub fn unescaped(text: &str) -> Option<Vec<u8>> {
     let mut rest = text.bytes();
     while let Some(byte) = rest.next() {
         let mut digit = || char::from(rest.next()?).to_digit(16);
-        bytes.push(if byte == b'%' { (digit()? * 16 + digit()?) as u8 } else { byte });
+        bytes.push(if byte == b'%' {
+            (digit()? * 16 + digit()?) as u8
+        } else {
+            byte
+        });
     }
     Some(bytes)
 }

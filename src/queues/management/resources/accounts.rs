@@ -15,12 +15,17 @@ use crate::request::response::{Reply, Response, bad_request, missing, not_found}
 /// Deletes what only an administrator may delete.
 pub fn delete(call: &mut Call, delete: impl FnOnce(&mut Queues) -> Result<(), Error>) -> Reply {
     call.administrator()?;
-    delete(call.queues).map(|()| Response::empty(204)).map_err(|_| not_found())
+    delete(call.queues)
+        .map(|()| Response::empty(204))
+        .map_err(|_| not_found())
 }
 
 pub fn vhosts(call: &Call) -> Reply<Json> {
     let stats = call.queues.vhost_stats();
-    call.visible_vhosts().iter().map(|name| vhost_with_totals(call, name, stats.get(name))).collect()
+    call.visible_vhosts()
+        .iter()
+        .map(|name| vhost_with_totals(call, name, stats.get(name)))
+        .collect()
 }
 
 pub fn vhost(call: &Call, name: &str) -> Reply<Json> {
@@ -29,7 +34,11 @@ pub fn vhost(call: &Call, name: &str) -> Reply<Json> {
 }
 
 fn vhost_with_totals(call: &Call, name: &str, stats: Option<&Stats>) -> Reply<Json> {
-    let (spec, stats) = call.queues.vhost(name).zip(stats.copied()).ok_or_else(not_found)?;
+    let (spec, stats) = call
+        .queues
+        .vhost(name)
+        .zip(stats.copied())
+        .ok_or_else(not_found)?;
     let state = json!({
         "tracing": false,
         "protected_from_deletion": false,
@@ -37,7 +46,10 @@ fn vhost_with_totals(call: &Call, name: &str, stats: Option<&Stats>) -> Reply<Js
         "message_stats": call.rates.json(&rates::OF_CLIENTS, &[stats]),
     });
     let defined = merged(vhost_json(name, spec), vhost_metadata(spec));
-    Ok(merged(merged(defined, state), call.rates.json(&rates::LENGTHS, &[stats])))
+    Ok(merged(
+        merged(defined, state),
+        call.rates.json(&rates::LENGTHS, &[stats]),
+    ))
 }
 
 pub fn vhost_json(name: &str, spec: &VhostSpec) -> Json {
@@ -55,11 +67,21 @@ fn vhost_metadata(spec: &VhostSpec) -> Json {
 pub fn put_vhost(call: &mut Call, name: &str) -> Reply {
     call.administrator()?;
     let spec = vhost_of(Fields(&call.json()?))?;
-    Ok(Response::put(add_vhost(call.queues, short("vhost", name)?, spec, call.caller.user.as_ref())?))
+    Ok(Response::put(add_vhost(
+        call.queues,
+        short("vhost", name)?,
+        spec,
+        call.caller.user.as_ref(),
+    )?))
 }
 
 /// Returns true if the virtual host is new. Then the user who has added it gets all permissions in it.
-pub fn add_vhost(queues: &mut Queues, name: &str, spec: VhostSpec, by: Option<&Name>) -> Result<bool, Error> {
+pub fn add_vhost(
+    queues: &mut Queues,
+    name: &str,
+    spec: VhostSpec,
+    by: Option<&Name>,
+) -> Result<bool, Error> {
     let is_new = queues.put_vhost(name, spec)?;
     if let Some(user) = by.filter(|user| is_new && queues.user(user).is_some()) {
         queues.put_permission(name, user, Permission::new(".*", ".*", ".*")?)?;
@@ -70,14 +92,27 @@ pub fn add_vhost(queues: &mut Queues, name: &str, spec: VhostSpec, by: Option<&N
 /// Each field can stand in `metadata` too, as in definitions.
 pub fn vhost_of(fields: Fields) -> Result<VhostSpec, Error> {
     let metadata = fields.object("metadata")?;
-    let with = |name| if fields.get(name).is_some() { fields } else { metadata };
+    let with = |name| {
+        if fields.get(name).is_some() {
+            fields
+        } else {
+            metadata
+        }
+    };
     let kind = match with("default_queue_type").text("default_queue_type")? {
         None | Some("undefined") => None,
         Some(kind @ ("classic" | "quorum" | "stream")) => Some(kind.to_owned()),
-        Some(_) => return Err(invalid("'default_queue_type' must be classic, quorum or stream")),
+        Some(_) => {
+            return Err(invalid(
+                "'default_queue_type' must be classic, quorum or stream",
+            ));
+        }
     };
     Ok(VhostSpec {
-        description: with("description").text("description")?.unwrap_or("").to_owned(),
+        description: with("description")
+            .text("description")?
+            .unwrap_or("")
+            .to_owned(),
         tags: with("tags").tags("tags")?.unwrap_or_default(),
         default_queue_type: kind,
     })
@@ -86,14 +121,23 @@ pub fn vhost_of(fields: Fields) -> Result<VhostSpec, Error> {
 pub fn users(call: &Call, only_without_permissions: bool) -> Reply<Json> {
     call.administrator()?;
     let queues = &*call.queues;
-    let has_permissions = |user| queues.vhosts().any(|(vhost, _)| queues.permission(vhost, user).is_some());
-    let users = queues.users().filter(|(name, _)| !(only_without_permissions && has_permissions(name)));
+    let has_permissions = |user| {
+        queues
+            .vhosts()
+            .any(|(vhost, _)| queues.permission(vhost, user).is_some())
+    };
+    let users = queues
+        .users()
+        .filter(|(name, _)| !(only_without_permissions && has_permissions(name)));
     Ok(users.map(|(name, user)| user_json(name, user)).collect())
 }
 
 pub fn user(call: &Call, name: &str) -> Reply<Json> {
     call.administrator()?;
-    Ok(user_json(name, call.queues.user(name).ok_or_else(not_found)?))
+    Ok(user_json(
+        name,
+        call.queues.user(name).ok_or_else(not_found)?,
+    ))
 }
 
 pub fn user_json(name: &str, user: &User) -> Json {
@@ -111,31 +155,52 @@ pub fn put_user(call: &mut Call, name: &str) -> Reply {
     let (user, flaw) = user_of(Fields(&call.json()?), call.queues)?;
     let is_new = call.queues.put_user(short("name", name)?, user)?;
     if let Some(flaw) = flaw {
-        call.queues.warn("users who can't log in", name, &format!("user '{name}' can't log in: {flaw}"));
+        call.queues.warn(
+            "users who can't log in",
+            name,
+            &format!("user '{name}' can't log in: {flaw}"),
+        );
     }
     Ok(Response::put(is_new))
 }
 
 /// A user without a password and its hash can't log in. Nor can one whose hash is of no use, for which the reason is returned.
 pub fn user_of(fields: Fields, queues: &mut Queues) -> Result<(User, Option<String>), Error> {
-    let tags = fields.tags("tags")?.ok_or_else(|| invalid("tags_not_present"))?;
+    let tags = fields
+        .tags("tags")?
+        .ok_or_else(|| invalid("tags_not_present"))?;
     let hash = match (fields.text("password")?, fields.text("password_hash")?) {
         (Some(_), Some(_)) => return Err(invalid("both_password_and_password_hash_are_provided")),
         (Some(password), None) => return Ok((with_password(password, tags, queues), None)),
-        (None, hash) => hash.unwrap_or("").replace(|it: char| it.is_ascii_whitespace(), ""),
+        (None, hash) => hash
+            .unwrap_or("")
+            .replace(|it: char| it.is_ascii_whitespace(), ""),
     };
-    let hash = BASE64_STANDARD.decode(hash).map_err(|_| invalid("'password_hash' must be base64"))?;
-    Ok(User::with_hash(fields.text("hashing_algorithm")?, hash, tags))
+    let hash = BASE64_STANDARD
+        .decode(hash)
+        .map_err(|_| invalid("'password_hash' must be base64"))?;
+    Ok(User::with_hash(
+        fields.text("hashing_algorithm")?,
+        hash,
+        tags,
+    ))
 }
 
 fn with_password(password: &str, tags: Vec<String>, queues: &mut Queues) -> User {
-    User::new(password.as_bytes(), (queues.random() as u32).to_be_bytes(), tags)
+    User::new(
+        password.as_bytes(),
+        (queues.random() as u32).to_be_bytes(),
+        tags,
+    )
 }
 
 pub fn hash_password(call: &mut Call, password: &str) -> Reply {
     call.administrator()?;
     let hash = with_password(password, Vec::new(), call.queues).password_hash;
-    Ok(Response::json(200, &json!({ "ok": BASE64_STANDARD.encode(hash) })))
+    Ok(Response::json(
+        200,
+        &json!({ "ok": BASE64_STANDARD.encode(hash) }),
+    ))
 }
 
 pub fn delete_users(call: &mut Call) -> Reply {
@@ -157,8 +222,10 @@ pub fn permissions(call: &Call, vhost: Option<&str>, user: Option<&str>) -> Repl
     }
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
-        let all =
-            call.queues.permissions(&vhost).filter(|(name, _)| user.is_none_or(|user| user == &***name));
+        let all = call
+            .queues
+            .permissions(&vhost)
+            .filter(|(name, _)| user.is_none_or(|user| user == &***name));
         list.extend(all.map(|(user, permission)| permission_json(&vhost, user, permission)));
     }
     Ok(list.into())
@@ -166,7 +233,11 @@ pub fn permissions(call: &Call, vhost: Option<&str>, user: Option<&str>) -> Repl
 
 pub fn permission(call: &Call, vhost: &str, user: &str) -> Reply<Json> {
     call.administrator()?;
-    Ok(permission_json(vhost, user, call.queues.permission(vhost, user).ok_or_else(not_found)?))
+    Ok(permission_json(
+        vhost,
+        user,
+        call.queues.permission(vhost, user).ok_or_else(not_found)?,
+    ))
 }
 
 fn permission_json(vhost: &str, user: &str, permission: &Permission) -> Json {
@@ -185,25 +256,39 @@ pub fn put_permission(call: &mut Call, vhost: &str, user: &str) -> Reply {
         return Err(bad_request("vhost_or_user_not_found"));
     }
     let permission = permission_of(Fields(&call.json()?))?;
-    Ok(Response::put(call.queues.put_permission(vhost, user, permission)?))
+    Ok(Response::put(
+        call.queues.put_permission(vhost, user, permission)?,
+    ))
 }
 
 pub fn permission_of(fields: Fields) -> Result<Permission, Error> {
     fields.require(&["configure", "write", "read"])?;
-    Permission::new(fields.required("configure")?, fields.required("write")?, fields.required("read")?)
+    Permission::new(
+        fields.required("configure")?,
+        fields.required("write")?,
+        fields.required("read")?,
+    )
 }
 
 pub fn policies(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
-        list.extend(call.queues.policies(&vhost).map(|(name, policy)| policy_json(&vhost, name, policy)));
+        list.extend(
+            call.queues
+                .policies(&vhost)
+                .map(|(name, policy)| policy_json(&vhost, name, policy)),
+        );
     }
     Ok(list.into())
 }
 
 pub fn policy(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     call.policymaker(vhost)?;
-    Ok(policy_json(vhost, name, call.queues.policy(vhost, name).ok_or_else(not_found)?))
+    Ok(policy_json(
+        vhost,
+        name,
+        call.queues.policy(vhost, name).ok_or_else(not_found)?,
+    ))
 }
 
 pub fn policy_json(vhost: &str, name: &str, policy: &Policy) -> Json {
@@ -219,22 +304,41 @@ pub fn policy_json(vhost: &str, name: &str, policy: &Policy) -> Json {
 
 pub fn put_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.policymaker(vhost)?;
-    call.queues.vhost(vhost).ok_or_else(|| missing("vhost_not_found"))?;
+    call.queues
+        .vhost(vhost)
+        .ok_or_else(|| missing("vhost_not_found"))?;
     let policy = policy_of(Fields(&call.json()?))?;
-    if let Some(user) = call.caller.user.as_ref().filter(|_| !call.caller.is_administrator()) {
+    if let Some(user) = call
+        .caller
+        .user
+        .as_ref()
+        .filter(|_| !call.caller.is_administrator())
+    {
         call.queues.permit_policy(vhost, user, &policy)?;
     }
-    Ok(Response::put(call.queues.put_policy(vhost, short("name", name)?, policy)?))
+    Ok(Response::put(call.queues.put_policy(
+        vhost,
+        short("name", name)?,
+        policy,
+    )?))
 }
 
 pub fn policy_of(fields: Fields) -> Result<Policy, Error> {
     fields.require(&["pattern", "definition"])?;
     let pattern = fields.required("pattern")?;
     let (apply_to, priority) = (fields.text("apply-to")?, fields.integer("priority")?);
-    Policy::new(pattern, apply_to.unwrap_or("all"), priority.unwrap_or(0), fields.table("definition")?)
+    Policy::new(
+        pattern,
+        apply_to.unwrap_or("all"),
+        priority.unwrap_or(0),
+        fields.table("definition")?,
+    )
 }
 
 pub fn delete_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.policymaker(vhost)?;
-    call.queues.delete_policy(vhost, name).map(|()| Response::empty(204)).map_err(|_| not_found())
+    call.queues
+        .delete_policy(vhost, name)
+        .map(|()| Response::empty(204))
+        .map_err(|_| not_found())
 }

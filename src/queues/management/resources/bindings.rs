@@ -20,8 +20,16 @@ pub struct Ends<'a> {
 pub fn all(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
-        list.extend(call.queues.queues(&vhost).map(|queue| binding_json(&vhost, "", &implicit(queue.name))));
-        list.extend(call.queues.bindings(&vhost).map(|(source, it)| binding_json(&vhost, source, it)));
+        list.extend(
+            call.queues
+                .queues(&vhost)
+                .map(|queue| binding_json(&vhost, "", &implicit(queue.name))),
+        );
+        list.extend(
+            call.queues
+                .bindings(&vhost)
+                .map(|(source, it)| binding_json(&vhost, source, it)),
+        );
     }
     Ok(list.into())
 }
@@ -29,23 +37,42 @@ pub fn all(call: &Call, vhost: Option<&str>) -> Reply<Json> {
 pub fn from(call: &Call, vhost: &str, source: &str) -> Reply<Json> {
     call.see(vhost)?;
     Ok(match source {
-        "" => call.queues.queues(vhost).map(|queue| binding_json(vhost, "", &implicit(queue.name))).collect(),
-        _ => call.queues.bindings_from(vhost, source).map(|it| binding_json(vhost, source, it)).collect(),
+        "" => call
+            .queues
+            .queues(vhost)
+            .map(|queue| binding_json(vhost, "", &implicit(queue.name)))
+            .collect(),
+        _ => call
+            .queues
+            .bindings_from(vhost, source)
+            .map(|it| binding_json(vhost, source, it))
+            .collect(),
     })
 }
 
 /// From any source.
 pub fn to(call: &Call, ends: &Ends) -> Reply<Json> {
-    Ok(found(call, ends)?.iter().map(|(source, it)| binding_json(ends.vhost, source, it)).collect())
+    Ok(found(call, ends)?
+        .iter()
+        .map(|(source, it)| binding_json(ends.vhost, source, it))
+        .collect())
 }
 
 pub fn between(call: &Call, ends: &Ends) -> Reply<Json> {
-    let found = found(call, ends)?.into_iter().filter(|(source, _)| **source == *ends.source);
-    Ok(found.map(|(source, binding)| binding_json(ends.vhost, &source, &binding)).collect())
+    let found = found(call, ends)?
+        .into_iter()
+        .filter(|(source, _)| **source == *ends.source);
+    Ok(found
+        .map(|(source, binding)| binding_json(ends.vhost, &source, &binding))
+        .collect())
 }
 
 pub fn one(call: &Call, ends: &Ends, key: &str) -> Reply<Json> {
-    Ok(binding_json(ends.vhost, ends.source, &find(call, ends, key)?))
+    Ok(binding_json(
+        ends.vhost,
+        ends.source,
+        &find(call, ends, key)?,
+    ))
 }
 
 pub fn post(call: &mut Call, ends: &Ends) -> Reply {
@@ -79,7 +106,11 @@ fn found(call: &Call, ends: &Ends) -> Reply<Vec<(Name, Binding)>> {
     call.see(ends.vhost)?;
     let mut found = Vec::new();
     if let Destination::Queue(name) = &ends.destination {
-        found.extend(call.queues.queue(ends.vhost, name).map(|_| (Name::default(), implicit(name))));
+        found.extend(
+            call.queues
+                .queue(ends.vhost, name)
+                .map(|_| (Name::default(), implicit(name))),
+        );
     }
     let explicit = call.queues.bindings_to(ends.vhost, &ends.destination);
     found.extend(explicit.map(|(source, binding)| (source.clone(), binding.clone())));
@@ -92,13 +123,23 @@ fn find(call: &Call, ends: &Ends, key: &str) -> Reply<Binding> {
     found.retain(|(source, _)| **source == *ends.source);
     let plain = unescaped(&key.replace('+', " ")).unwrap_or_else(|| key.into());
     let exact = found.iter().find(|(_, it)| properties_key(it) == key);
-    let found = exact.or_else(|| found.iter().find(|(_, it)| it.arguments.0.is_empty() && it.key == plain));
-    found.map(|(_, binding)| binding.clone()).ok_or_else(not_found)
+    let found = exact.or_else(|| {
+        found
+            .iter()
+            .find(|(_, it)| it.arguments.0.is_empty() && it.key == plain)
+    });
+    found
+        .map(|(_, binding)| binding.clone())
+        .ok_or_else(not_found)
 }
 
 fn implicit(queue: &Name) -> Binding {
     let key = Bytes::copy_from_slice(queue.as_bytes());
-    Binding { destination: Destination::Queue(queue.clone()), key, arguments: Table::default() }
+    Binding {
+        destination: Destination::Queue(queue.clone()),
+        key,
+        arguments: Table::default(),
+    }
 }
 
 fn binding_json(vhost: &str, source: &str, binding: &Binding) -> Json {
@@ -140,5 +181,8 @@ fn properties_key(binding: &Binding) -> String {
     let hash = bytes.iter().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)
     });
-    format!("{key}~{}", BASE64_URL_SAFE_NO_PAD.encode(hash.to_be_bytes()))
+    format!(
+        "{key}~{}",
+        BASE64_URL_SAFE_NO_PAD.encode(hash.to_be_bytes())
+    )
 }

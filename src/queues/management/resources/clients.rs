@@ -3,7 +3,9 @@
 use serde_json::{Value as Json, json};
 use tabmq_queues::amqp1::LinkDescription;
 use tabmq_queues::jms::CLIENT_ID;
-use tabmq_queues::{ConnectionId, ConnectionView, ConsumerView, Queues, SessionView, Termini, Value};
+use tabmq_queues::{
+    ConnectionId, ConnectionView, ConsumerView, Queues, SessionView, Termini, Value,
+};
 
 use crate::request::call::Call;
 use crate::request::host::Host;
@@ -17,7 +19,10 @@ const NOT_OWN: &str = "User not authorised to access object";
 
 pub fn connections(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let host = call.host();
-    Ok(visible(call, vhost)?.iter().map(|it| connection_json(call, &host, it)).collect())
+    Ok(visible(call, vhost)?
+        .iter()
+        .map(|it| connection_json(call, &host, it))
+        .collect())
 }
 
 pub fn connections_of(call: &Call, user: &str) -> Reply<Json> {
@@ -35,27 +40,44 @@ pub fn connection(call: &Call, name: &str) -> Reply<Json> {
 
 pub fn close(call: &mut Call, name: &str) -> Reply {
     let connection = named(call, name)?;
-    allowed(call.caller.is_administrator() || call.caller.is(&connection.client.user), NOT_OWN)?;
+    allowed(
+        call.caller.is_administrator() || call.caller.is(&connection.client.user),
+        NOT_OWN,
+    )?;
     let id = connection.id;
     Ok(evict(call, &[id]))
 }
 
 pub fn close_all_of(call: &mut Call, user: &str) -> Reply {
-    allowed(call.caller.is_administrator() || call.caller.is(user), NOT_OWN)?;
-    let ids: Vec<_> = listed(call.queues).filter(|it| *it.client.user == *user).map(|it| it.id).collect();
+    allowed(
+        call.caller.is_administrator() || call.caller.is(user),
+        NOT_OWN,
+    )?;
+    let ids: Vec<_> = listed(call.queues)
+        .filter(|it| *it.client.user == *user)
+        .map(|it| it.id)
+        .collect();
     Ok(evict(call, &ids))
 }
 
 /// The parameter `reason` stands for HTTP's header `X-Reason`.
 fn evict(call: &mut Call, connections: &[ConnectionId]) -> Response {
     for connection in connections {
-        call.queues.evict(*connection, call.url.get("reason").unwrap_or("Closed via management plugin"));
+        call.queues.evict(
+            *connection,
+            call.url
+                .get("reason")
+                .unwrap_or("Closed via management plugin"),
+        );
     }
     Response::empty(204)
 }
 
 pub fn channels(call: &Call, vhost: Option<&str>) -> Reply<Json> {
-    Ok(visible(call, vhost)?.iter().flat_map(|it| channel_list(call, it)).collect())
+    Ok(visible(call, vhost)?
+        .iter()
+        .flat_map(|it| channel_list(call, it))
+        .collect())
 }
 
 pub fn channels_of(call: &Call, connection: &str) -> Reply<Json> {
@@ -67,10 +89,14 @@ pub fn sessions_of(call: &Call, name: &str) -> Reply<Json> {
     let (queues, connection) = (&*call.queues, named(call, name)?);
     let is_jms = connection.client.properties.get(CLIENT_ID).is_some();
     if connection.client.protocol != Some("AMQP 1-0") || is_jms {
-        return Err(bad_request("connection does not use AMQP 1.0 on RabbitMQ's port"));
+        return Err(bad_request(
+            "connection does not use AMQP 1.0 on RabbitMQ's port",
+        ));
     }
     let mut links = Vec::from_iter(
-        queues.sessions(connection.id).filter_map(|view| Some((queues.link_description(view.id)?, view))),
+        queues
+            .sessions(connection.id)
+            .filter_map(|view| Some((queues.link_description(view.id)?, view))),
     );
     links.sort_by_key(|(link, _)| link.channel);
     let sessions = links.chunk_by(|(one, _), (next, _)| one.channel == next.channel).map(|links| {
@@ -102,48 +128,74 @@ fn link_json(link: &LinkDescription, view: &SessionView) -> Json {
 
 /// A channel's name is its connection's, and its number in brackets.
 pub fn channel(call: &Call, name: &str) -> Reply<Json> {
-    let (connection, number) =
-        name.strip_suffix(')').and_then(|it| it.rsplit_once(" (")).ok_or_else(not_found)?;
+    let (connection, number) = name
+        .strip_suffix(')')
+        .and_then(|it| it.rsplit_once(" ("))
+        .ok_or_else(not_found)?;
     let (queues, connection) = (&*call.queues, named(call, connection)?);
-    let session = queues.sessions(connection.id).find(|it| Ok(it.id.number) == number.parse());
+    let session = queues
+        .sessions(connection.id)
+        .find(|it| Ok(it.id.number) == number.parse());
     let (session, vhost) = (session.ok_or_else(not_found)?, &connection.client.vhost);
-    let consumers = queues.consumers(vhost).filter(|consumer| consumer.session == session.id);
+    let consumers = queues
+        .consumers(vhost)
+        .filter(|consumer| consumer.session == session.id);
     let mut json = channel_json(call, &connection, &session);
-    json["consumer_details"] = consumers.map(|it| consumer_json(queues, vhost, &it)).collect();
+    json["consumer_details"] = consumers
+        .map(|it| consumer_json(queues, vhost, &it))
+        .collect();
     Ok(json)
 }
 
 pub fn consumers(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
-        list.extend(call.queues.consumers(&vhost).map(|it| consumer_json(call.queues, &vhost, &it)));
+        list.extend(
+            call.queues
+                .consumers(&vhost)
+                .map(|it| consumer_json(call.queues, &vhost, &it)),
+        );
     }
     Ok(list.into())
 }
 
 /// The connections of clients: not those of requests and of the server's own work.
 pub fn listed(queues: &Queues) -> impl Iterator<Item = ConnectionView<'_>> {
-    queues.connections().filter(|connection| connection.client.protocol.is_some())
+    queues
+        .connections()
+        .filter(|connection| connection.client.protocol.is_some())
 }
 
 fn visible<'a>(call: &'a Call, vhost: Option<&str>) -> Reply<Vec<ConnectionView<'a>>> {
-    if let Some(vhost) = vhost.filter(|vhost| !call.caller.is_monitor() || call.queues.vhost(vhost).is_none())
+    if let Some(vhost) =
+        vhost.filter(|vhost| !call.caller.is_monitor() || call.queues.vhost(vhost).is_none())
     {
         call.see(vhost)?;
     }
     let all = listed(call.queues).filter(|it| vhost.is_none_or(|vhost| *it.client.vhost == *vhost));
-    Ok(all.filter(|it| call.caller.is_monitor() || call.caller.is(&it.client.user)).collect())
+    Ok(all
+        .filter(|it| call.caller.is_monitor() || call.caller.is(&it.client.user))
+        .collect())
 }
 
 fn named<'a>(call: &'a Call, name: &str) -> Reply<ConnectionView<'a>> {
-    let connection = listed(call.queues).find(|it| it.client.name == name).ok_or_else(not_found)?;
-    allowed(call.caller.is_monitor() || call.caller.is(&connection.client.user), NOT_OWN)?;
+    let connection = listed(call.queues)
+        .find(|it| it.client.name == name)
+        .ok_or_else(not_found)?;
+    allowed(
+        call.caller.is_monitor() || call.caller.is(&connection.client.user),
+        NOT_OWN,
+    )?;
     Ok(connection)
 }
 
 /// The name that the client has given its connection.
 pub fn label<'a>(connection: &ConnectionView<'a>) -> Option<&'a str> {
-    connection.client.properties.get("connection_name").and_then(Value::as_str)
+    connection
+        .client
+        .properties
+        .get("connection_name")
+        .and_then(Value::as_str)
 }
 
 fn connection_json(call: &Call, process: &Host, connection: &ConnectionView) -> Json {
@@ -166,7 +218,11 @@ fn connection_json(call: &Call, process: &Host, connection: &ConnectionView) -> 
     if let Some(label) = label(connection) {
         json["user_provided_name"] = label.into();
     }
-    if let Some(id) = client.properties.get("container_id").and_then(Value::as_str) {
+    if let Some(id) = client
+        .properties
+        .get("container_id")
+        .and_then(Value::as_str)
+    {
         json["container_id"] = id.into();
     }
     if let Some((stats, tuning)) = call.queues.connection_stats(connection.id) {
@@ -190,12 +246,19 @@ pub fn connection_details(connection: &ConnectionView) -> Json {
 /// The parts of `host:port`. A connection in a page has none.
 fn address(text: &str) -> (Option<&str>, Option<u16>) {
     let parts = text.rsplit_once(':');
-    parts.and_then(|(host, port)| Some((host.trim_matches(['[', ']']), port.parse::<u16>().ok()?))).unzip()
+    parts
+        .and_then(|(host, port)| Some((host.trim_matches(['[', ']']), port.parse::<u16>().ok()?)))
+        .unzip()
 }
 
 fn channel_list(call: &Call, connection: &ConnectionView) -> Vec<Json> {
-    let sessions = call.queues.sessions(connection.id).take(channel_count(connection) as usize);
-    sessions.map(|session| channel_json(call, connection, &session)).collect()
+    let sessions = call
+        .queues
+        .sessions(connection.id)
+        .take(channel_count(connection) as usize);
+    sessions
+        .map(|session| channel_json(call, connection, &session))
+        .collect()
 }
 
 fn channel_json(call: &Call, connection: &ConnectionView, session: &SessionView) -> Json {
@@ -226,21 +289,25 @@ fn channel_json(call: &Call, connection: &ConnectionView, session: &SessionView)
 
 pub fn consumer_json(queues: &Queues, vhost: &str, consumer: &ConsumerView) -> Json {
     let number = consumer.session.number;
-    let channel = queues.connection(consumer.session.connection).map(|connection| {
-        let details = json!({
-            "name": format!("{} ({number})", connection.client.name),
-            "number": number,
-            "connection_name": &*connection.client.name,
-            "user": &*connection.client.user,
-            "node": NODE,
+    let channel = queues
+        .connection(consumer.session.connection)
+        .map(|connection| {
+            let details = json!({
+                "name": format!("{} ({number})", connection.client.name),
+                "number": number,
+                "connection_name": &*connection.client.name,
+                "user": &*connection.client.user,
+                "node": NODE,
+            });
+            let mut json = merged(connection_details(&connection), details);
+            if let Some(label) = label(&connection) {
+                json["user_provided_name"] = label.into();
+            }
+            json
         });
-        let mut json = merged(connection_details(&connection), details);
-        if let Some(label) = label(&connection) {
-            json["user_provided_name"] = label.into();
-        }
-        json
-    });
-    let is_single = queues.queue(vhost, consumer.queue).is_some_and(|queue| queue.settings.single_active);
+    let is_single = queues
+        .queue(vhost, consumer.queue)
+        .is_some_and(|queue| queue.settings.single_active);
     json!({
         "consumer_tag": text_json(&consumer.spec.tag),
         "queue": json!({ "name": &**consumer.queue, "vhost": vhost }),

@@ -13,7 +13,9 @@ pub const SHOVEL: &str = "shovel";
 /// Those that were set.
 pub fn stored_globals(queues: &Queues) -> Vec<Json> {
     let names = queues.parameters("").map(|(_, name, _)| name);
-    names.map(|name| json!({ "name": &**name, "value": global_parameter(queues, name) })).collect()
+    names
+        .map(|name| json!({ "name": &**name, "value": global_parameter(queues, name) }))
+        .collect()
 }
 
 pub fn globals(call: &Call) -> Reply<Json> {
@@ -27,14 +29,22 @@ pub fn globals(call: &Call) -> Reply<Json> {
 }
 
 pub fn global(call: &Call, name: &str) -> Reply<Json> {
-    let Json::Array(list) = globals(call)? else { return Err(not_found()) };
-    list.into_iter().find(|it| it["name"] == name).ok_or_else(not_found)
+    let Json::Array(list) = globals(call)? else {
+        return Err(not_found());
+    };
+    list.into_iter()
+        .find(|it| it["name"] == name)
+        .ok_or_else(not_found)
 }
 
 pub fn put_global(call: &mut Call, name: &str) -> Reply {
     call.global_policymaker()?;
     let body = call.json()?;
-    Ok(Response::put(store_global(call.queues, short("name", name)?, Fields(&body))?))
+    Ok(Response::put(store_global(
+        call.queues,
+        short("name", name)?,
+        Fields(&body),
+    )?))
 }
 
 pub fn store_global(queues: &mut Queues, name: &str, fields: Fields) -> Result<bool, Error> {
@@ -43,12 +53,21 @@ pub fn store_global(queues: &mut Queues, name: &str, fields: Fields) -> Result<b
     if name == "cluster_name" && !value.is_string() {
         return Err(wrong(name, "a string", value));
     }
-    queues.put_parameter("", "", name, Value::text(value.to_string()), Author::default())
+    queues.put_parameter(
+        "",
+        "",
+        name,
+        Value::text(value.to_string()),
+        Author::default(),
+    )
 }
 
 pub fn delete_global(call: &mut Call, name: &str) -> Reply {
     call.global_policymaker()?;
-    call.queues.delete_parameter("", "", name).map(|()| Response::empty(204)).map_err(|_| not_found())
+    call.queues
+        .delete_parameter("", "", name)
+        .map(|()| Response::empty(204))
+        .map_err(|_| not_found())
 }
 
 pub fn put_cluster_name(call: &mut Call) -> Reply {
@@ -63,15 +82,27 @@ pub fn list(call: &Call, component: Option<&str>, vhost: Option<&str>) -> Reply<
     call.global_policymaker()?;
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
-        let all = call.queues.parameters(&vhost).filter(|(own, ..)| component.is_none_or(|it| it == &***own));
-        list.extend(all.map(|(component, name, value)| parameter_json(&vhost, component, name, value)));
+        let all = call
+            .queues
+            .parameters(&vhost)
+            .filter(|(own, ..)| component.is_none_or(|it| it == &***own));
+        list.extend(
+            all.map(|(component, name, value)| parameter_json(&vhost, component, name, value)),
+        );
     }
     Ok(list.into())
 }
 
 pub fn shovel(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     call.policymaker(vhost)?;
-    Ok(parameter_json(vhost, SHOVEL, name, call.queues.parameter(vhost, SHOVEL, name).ok_or_else(not_found)?))
+    Ok(parameter_json(
+        vhost,
+        SHOVEL,
+        name,
+        call.queues
+            .parameter(vhost, SHOVEL, name)
+            .ok_or_else(not_found)?,
+    ))
 }
 
 pub fn parameter_json(vhost: &str, component: &str, name: &str, value: &Value) -> Json {
@@ -80,35 +111,63 @@ pub fn parameter_json(vhost: &str, component: &str, name: &str, value: &Value) -
 
 pub fn put_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.policymaker(vhost)?;
-    call.queues.vhost(vhost).ok_or_else(|| missing("vhost_not_found"))?;
+    call.queues
+        .vhost(vhost)
+        .ok_or_else(|| missing("vhost_not_found"))?;
     let (value, amqp_ports) = (shovel_of(Fields(&call.json()?))?, call.host().amqp_ports());
-    let author = Author { user: call.caller.user.as_deref(), amqp_ports: &amqp_ports };
-    Ok(Response::put(call.queues.put_parameter(vhost, SHOVEL, short("name", name)?, value, author)?))
+    let author = Author {
+        user: call.caller.user.as_deref(),
+        amqp_ports: &amqp_ports,
+    };
+    Ok(Response::put(call.queues.put_parameter(
+        vhost,
+        SHOVEL,
+        short("name", name)?,
+        value,
+        author,
+    )?))
 }
 
 /// Some clients write `null` for the settings that they leave out.
 pub fn shovel_of(fields: Fields) -> Result<Value, Error> {
     fields.require(&["value"])?;
-    let mut settings = fields.object("value")?.0.as_object().cloned().unwrap_or_default();
+    let mut settings = fields
+        .object("value")?
+        .0
+        .as_object()
+        .cloned()
+        .unwrap_or_default();
     settings.retain(|_, value| !value.is_null());
-    Fields(&json!({ "value": Json::Object(settings) })).table("value").map(Value::Table)
+    Fields(&json!({ "value": Json::Object(settings) }))
+        .table("value")
+        .map(Value::Table)
 }
 
 pub fn delete_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.policymaker(vhost)?;
-    call.queues.delete_parameter(vhost, SHOVEL, name).map(|()| Response::empty(204)).map_err(|_| not_found())
+    call.queues
+        .delete_parameter(vhost, SHOVEL, name)
+        .map(|()| Response::empty(204))
+        .map_err(|_| not_found())
 }
 
 pub fn restart_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.policymaker(vhost)?;
-    call.queues.restart_shovel(vhost, name).map(|()| Response::empty(204)).map_err(|_| not_found())
+    call.queues
+        .restart_shovel(vhost, name)
+        .map(|()| Response::empty(204))
+        .map_err(|_| not_found())
 }
 
 pub fn statuses(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     call.monitor()?;
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
-        list.extend(call.queues.shovels(&vhost).map(|shovel| status_json(&vhost, &shovel)));
+        list.extend(
+            call.queues
+                .shovels(&vhost)
+                .map(|shovel| status_json(&vhost, &shovel)),
+        );
     }
     Ok(list.into())
 }
@@ -149,7 +208,8 @@ fn utc(ms: u64) -> String {
     let (mut days, seconds) = (ms / 86_400_000, ms / 1000 % 86_400);
     let (mut year, mut month) = (1970_u64, 1);
     loop {
-        let is_leap = year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
+        let is_leap =
+            year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
         let length = match month {
             2 => 28 + u64::from(is_leap),
             4 | 6 | 9 | 11 => 30,
@@ -157,7 +217,10 @@ fn utc(ms: u64) -> String {
         };
         if days < length {
             let (hour, minute, second) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
-            return format!("{year}-{month:02}-{:02} {hour}:{minute:02}:{second:02}", days + 1);
+            return format!(
+                "{year}-{month:02}-{:02} {hour}:{minute:02}:{second:02}",
+                days + 1
+            );
         }
         (days, year, month) = (days - length, year + month / 12, month % 12 + 1);
     }

@@ -46,11 +46,14 @@ pub fn version(queues: &Queues) -> &'static str {
 pub fn overview(call: &Call) -> Reply<Json> {
     let (queues, vhosts, host) = (&*call.queues, call.visible_vhosts(), call.host());
     let is_visible = |user: &str| call.caller.is_monitor() || call.caller.is(user);
-    let connections =
-        queues.connections().filter(|it| it.client.protocol.is_some() && is_visible(&it.client.user));
-    let (connections, channels) =
-        connections.fold((0, 0), |(n, channels), it| (n + 1, channels + channel_count(&it)));
-    let sum = |count: &dyn Fn(&str) -> usize| vhosts.iter().map(|vhost| count(vhost)).sum::<usize>();
+    let connections = queues
+        .connections()
+        .filter(|it| it.client.protocol.is_some() && is_visible(&it.client.user));
+    let (connections, channels) = connections.fold((0, 0), |(n, channels), it| {
+        (n + 1, channels + channel_count(&it))
+    });
+    let sum =
+        |count: &dyn Fn(&str) -> usize| vhosts.iter().map(|vhost| count(vhost)).sum::<usize>();
     let exchange_type = |(name, description): (&str, &str)| json!({ "name": name, "description": description, "enabled": true });
     let all = queues.vhost_stats();
     let stats = Vec::from_iter(vhosts.iter().filter_map(|vhost| all.get(vhost).copied()));
@@ -108,7 +111,9 @@ pub fn global_parameter(queues: &Queues, name: &str) -> Option<Json> {
 }
 
 pub fn cluster_name(queues: &Queues) -> Json {
-    global_parameter(queues, "cluster_name").filter(Json::is_string).unwrap_or(NODE.into())
+    global_parameter(queues, "cluster_name")
+        .filter(Json::is_string)
+        .unwrap_or(NODE.into())
 }
 
 pub fn node(call: &Call, name: &str) -> Reply<Json> {
@@ -140,7 +145,11 @@ pub fn node(call: &Call, name: &str) -> Reply<Json> {
 
 /// RabbitMQ's alarm for a reason to block publishers. A journal that is unavailable counts as its disk.
 pub fn alarm(reason: &str) -> &'static str {
-    if reason == "lowMemory" { "memory" } else { "disk" }
+    if reason == "lowMemory" {
+        "memory"
+    } else {
+        "disk"
+    }
 }
 
 pub fn whoami(call: &Call) -> Json {
@@ -166,12 +175,19 @@ pub fn feature_flags() -> Json {
 pub fn enable_feature_flag(call: &Call, name: &str) -> Reply {
     call.administrator()?;
     let unknown = || bad_request(format!("tabmq has no feature flag '{name:.255}'"));
-    FEATURE_FLAGS.contains(&name).then(|| Response::empty(204)).ok_or_else(unknown)
+    FEATURE_FLAGS
+        .contains(&name)
+        .then(|| Response::empty(204))
+        .ok_or_else(unknown)
 }
 
 /// AMQP 1.0 has no channels: its sessions of the queues stand for links.
 pub fn channel_count(connection: &ConnectionView) -> u32 {
-    if connection.client.protocol == Some("AMQP 1-0") { 0 } else { connection.sessions }
+    if connection.client.protocol == Some("AMQP 1-0") {
+        0
+    } else {
+        connection.sessions
+    }
 }
 
 /// What RabbitMQ 4.2 has deprecated and tabmq does, so that a team can find it before it upgrades.
@@ -179,16 +195,24 @@ pub fn deprecated_features(call: &Call, only_used: bool) -> Reply<Json> {
     call.administrator()?;
     let all = &*call.queues;
     let mut queues = all.vhosts().flat_map(|(vhost, _)| all.queues(vhost));
-    let mut sessions = all.connections().flat_map(|connection| all.sessions(connection.id));
+    let mut sessions = all
+        .connections()
+        .flat_map(|connection| all.sessions(connection.id));
     let features = [
-        ("global_qos", "A prefetch that a channel's consumers share", sessions.any(|it| it.prefetch > 0)),
+        (
+            "global_qos",
+            "A prefetch that a channel's consumers share",
+            sessions.any(|it| it.prefetch > 0),
+        ),
         (
             "transient_nonexcl_queues",
             "Queues that are neither durable nor exclusive",
             queues.any(|it| !it.spec.durable && it.owner.is_none()),
         ),
     ];
-    let listed = features.into_iter().filter(|(.., is_used)| *is_used || !only_used);
+    let listed = features
+        .into_iter()
+        .filter(|(.., is_used)| *is_used || !only_used);
     Ok(Json::from_iter(listed.map(|(name, description, _)| {
         json!({
             "name": name,

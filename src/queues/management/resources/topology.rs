@@ -16,14 +16,22 @@ use crate::resources::{clients, status};
 pub fn exchanges(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
-        list.extend(call.queues.exchanges(&vhost).map(|exchange| exchange_json(call, &vhost, &exchange)));
+        list.extend(
+            call.queues
+                .exchanges(&vhost)
+                .map(|exchange| exchange_json(call, &vhost, &exchange)),
+        );
     }
     Ok(list.into())
 }
 
 pub fn exchange(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     call.see(vhost)?;
-    Ok(exchange_json(call, vhost, &call.queues.exchange(vhost, name).ok_or_else(not_found)?))
+    Ok(exchange_json(
+        call,
+        vhost,
+        &call.queues.exchange(vhost, name).ok_or_else(not_found)?,
+    ))
 }
 
 fn exchange_json(call: &Call, vhost: &str, exchange: &ExchangeView) -> Json {
@@ -32,8 +40,10 @@ fn exchange_json(call: &Call, vhost: &str, exchange: &ExchangeView) -> Json {
         json["policy"] = (**name).into();
     }
     // As in RabbitMQ, an exchange has none before its first message.
-    if let Some(stats) =
-        call.queues.exchange_stats(vhost, exchange.name).filter(|it| it.get(Stat::Published) > 0)
+    if let Some(stats) = call
+        .queues
+        .exchange_stats(vhost, exchange.name)
+        .filter(|it| it.get(Stat::Published) > 0)
     {
         json["message_stats"] = call.rates.json(&rates::OF_EXCHANGE, &[stats]);
     }
@@ -60,7 +70,8 @@ pub fn put_exchange(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.open(vhost)?;
     let spec = exchange_of(Fields(&call.json()?), false)?;
     let is_new = call.queues.exchange(vhost, name).is_none();
-    call.queues.declare_exchange(call.session, short("exchange", name)?, Some(spec))?;
+    call.queues
+        .declare_exchange(call.session, short("exchange", name)?, Some(spec))?;
     Ok(Response::put(is_new))
 }
 
@@ -78,7 +89,8 @@ pub fn exchange_of(fields: Fields, durable: bool) -> Result<ExchangeSpec, Error>
 pub fn delete_exchange(call: &mut Call, vhost: &str, name: &str) -> Reply {
     exchange(call, vhost, name)?;
     call.open(vhost)?;
-    call.queues.delete_exchange(call.session, name, call.url.is_true("if-unused"))?;
+    call.queues
+        .delete_exchange(call.session, name, call.url.is_true("if-unused"))?;
     Ok(Response::empty(204))
 }
 
@@ -95,9 +107,15 @@ pub fn queues(call: &Call, vhost: Option<&str>) -> Reply<Json> {
 pub fn queue(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     call.see(vhost)?;
     let queues = &*call.queues;
-    let mut json = queue_json(call, vhost, &queues.queue(vhost, name).ok_or_else(not_found)?);
-    json["consumer_details"] =
-        queues.consumers_of(vhost, name).map(|it| clients::consumer_json(queues, vhost, &it)).collect();
+    let mut json = queue_json(
+        call,
+        vhost,
+        &queues.queue(vhost, name).ok_or_else(not_found)?,
+    );
+    json["consumer_details"] = queues
+        .consumers_of(vhost, name)
+        .map(|it| clients::consumer_json(queues, vhost, &it))
+        .collect();
     Ok(json)
 }
 
@@ -123,7 +141,10 @@ fn queue_json(call: &Call, vhost: &str, queue: &QueueView) -> Json {
         "messages_unacknowledged": queue.unacked - unsent,
     });
     let mut json = queue_definition(vhost, queue);
-    if let Some(stats) = queues.queue_stats(vhost, queue.name).filter(|_| call.rates.are_wanted()) {
+    if let Some(stats) = queues
+        .queue_stats(vhost, queue.name)
+        .filter(|_| call.rates.are_wanted())
+    {
         json = merged(json, call.rates.json(&rates::LENGTHS, &[stats]));
         json["message_stats"] = call.rates.json(&rates::OF_QUEUE, &[stats]);
     }
@@ -134,7 +155,11 @@ fn queue_json(call: &Call, vhost: &str, queue: &QueueView) -> Json {
             json!({ "leader": status::NODE, "members": [status::NODE], "online": [status::NODE] }),
         );
     }
-    if let Some(consumer) = queues.consumers_of(vhost, queue.name).next().filter(|it| it.spec.exclusive) {
+    if let Some(consumer) = queues
+        .consumers_of(vhost, queue.name)
+        .next()
+        .filter(|it| it.spec.exclusive)
+    {
         json["exclusive_consumer_tag"] = String::from_utf8_lossy(&consumer.spec.tag).into();
     }
     if queue.settings.kind == QueueType::Quorum {
@@ -143,14 +168,21 @@ fn queue_json(call: &Call, vhost: &str, queue: &QueueView) -> Json {
         json["message_bytes"] = (queue.ready_bytes + queue.unacked_bytes + held_bytes).into();
         json["messages_dlx"] = held.into();
         json["message_bytes_dlx"] = held_bytes.into();
-        json["delivery_limit"] = queue.settings.delivery_limit.map_or("unlimited".into(), Json::from);
+        json["delivery_limit"] = queue
+            .settings
+            .delivery_limit
+            .map_or("unlimited".into(), Json::from);
     }
     if !queue.is_declared {
         json["kafka_only"] = true.into();
     }
     if queue.settings.single_active {
-        let active = queues.consumers_of(vhost, queue.name).find(|consumer| consumer.is_active);
-        json["single_active_consumer_tag"] = active.map(|it| String::from_utf8_lossy(&it.spec.tag)).into();
+        let active = queues
+            .consumers_of(vhost, queue.name)
+            .find(|consumer| consumer.is_active);
+        json["single_active_consumer_tag"] = active
+            .map(|it| String::from_utf8_lossy(&it.spec.tag))
+            .into();
     }
     if let Some(owner) = queue.owner.and_then(|owner| queues.connection(owner)) {
         json["owner_pid_details"] = clients::connection_details(&owner);

@@ -9,7 +9,9 @@ use crate::request::response::{Reply, Response, bad_request};
 /// Says that tabmq lacks a component of parameters.
 pub fn lacking_component(component: &str) -> String {
     match component {
-        "federation" | "federation-upstream" | "federation-upstream-set" => "tabmq has no federation".into(),
+        "federation" | "federation-upstream" | "federation-upstream-set" => {
+            "tabmq has no federation".into()
+        }
         "operator_policy" => "tabmq has no operator policies".into(),
         "vhost-limits" => "tabmq has no limits for virtual hosts".into(),
         _ => format!("tabmq has no parameters of the component '{component:.255}'"),
@@ -39,7 +41,9 @@ pub fn answer(method: &str, path: &[&str]) -> Reply<Json> {
 fn lacking(path: &[&str]) -> Option<(String, bool)> {
     let (feature, is_list) = match *path {
         ["parameters", component, _, _] => return Some((lacking_component(component), false)),
-        ["federation-links", ref rest @ ..] => ("federation", rest.len() < 2 || rest.contains(&"state")),
+        ["federation-links", ref rest @ ..] => {
+            ("federation", rest.len() < 2 || rest.contains(&"state"))
+        }
         ["operator-policies", ref rest @ ..] => ("operator policies", rest.len() < 2),
         ["vhost-limits", ref rest @ ..] => ("limits for virtual hosts", rest.len() < 2),
         ["user-limits", ref rest @ ..] => ("limits for users", rest.len() < 2),
@@ -48,15 +52,25 @@ fn lacking(path: &[&str]) -> Option<(String, bool)> {
         ["extensions"] => ("extensions of RabbitMQ's management page", true),
         ["stream", ref rest @ ..] => ("stream protocol and no super streams", rest.len() < 3),
         ["traces" | "trace-files", ref rest @ ..] => ("tracing plugin", rest.len() < 2),
-        ["vhosts", _, "deletion", "protection"] => ("protection of virtual hosts from deletion", false),
+        ["vhosts", _, "deletion", "protection"] => {
+            ("protection of virtual hosts from deletion", false)
+        }
         ["queues", _, _, "actions"] => ("mirrored queues to synchronise", false),
         ["queues", "quorum", _, _, _, ..] | ["rebalance", "queues"] | ["vhosts", _, "start", _] => {
-            ("cluster of queue servers: one server runs all queues, and the journal replicates them", false)
+            (
+                "cluster of queue servers: one server runs all queues, and the journal replicates them",
+                false,
+            )
         }
-        ["nodes", _, "memory", ..] | ["top" | "process", ..] => ("Erlang runtime to report on", false),
+        ["nodes", _, "memory", ..] | ["top" | "process", ..] => {
+            ("Erlang runtime to report on", false)
+        }
         ["reset", ..] => ("reset of its statistics", false),
         ["auth", "attempts", ..] => ("statistics of logins", false),
-        ["auth", ..] | ["login"] => ("OAuth 2 and no login sessions. Use basic authentication", false),
+        ["auth", ..] | ["login"] => (
+            "OAuth 2 and no login sessions. Use basic authentication",
+            false,
+        ),
         ["config", "effective"] => ("rabbitmq.conf", false),
         _ => return None,
     };

@@ -23,7 +23,10 @@ fn sample() -> Json {
 #[test]
 fn an_export_loads_into_an_equal_server() {
     let mut server = Server::new();
-    server.check(&format!("POST definitions \u{feff}{0} => 204\n POST definitions {0} => 204", sample()));
+    server.check(&format!(
+        "POST definitions \u{feff}{0} => 204\n POST definitions {0} => 204",
+        sample()
+    ));
     server.log_in("ann", "test12");
     server.check(r#"GET queues/shop/orders?columns=type,policy,durable => 200 {"type":"quorum","policy":"short","durable":true}"#);
     let exported = server.get("definitions");
@@ -33,20 +36,30 @@ fn an_export_loads_into_an_equal_server() {
     );
     let mut other = Server::new();
     other.check(&format!("POST definitions {exported} => 204"));
-    assert_eq!(Server::loading(other.journal, 0).get("definitions"), exported);
+    assert_eq!(
+        Server::loading(other.journal, 0).get("definitions"),
+        exported
+    );
 }
 
 #[test]
 fn the_export_of_one_virtual_host_loads_into_another() {
     let mut server = Server::new();
-    server.check(&format!("POST definitions {} => 204\n PUT vhosts/copy => 201", sample()));
+    server.check(&format!(
+        "POST definitions {} => 204\n PUT vhosts/copy => 201",
+        sample()
+    ));
     let mut exported = server.get("definitions/shop");
-    server.check(&format!("POST definitions/copy {exported} => 204\n POST definitions {exported} => 204"));
+    server.check(&format!(
+        "POST definitions/copy {exported} => 204\n POST definitions {exported} => 204"
+    ));
     for (vhost, name) in [("copy", "copy"), ("%2F", "/")] {
         exported["original_vhost_name"] = name.into();
         assert_eq!(server.get(&format!("definitions/{vhost}")), exported);
     }
-    server.check("GET definitions/no => 400 vhost_not_found\n POST definitions/no {} => 400 vhost_not_found");
+    server.check(
+        "GET definitions/no => 400 vhost_not_found\n POST definitions/no {} => 400 vhost_not_found",
+    );
 }
 
 #[test]
@@ -54,18 +67,58 @@ fn a_wrong_item_is_named_and_nothing_changes() {
     let mut server = Server::new();
     let (before, records) = (server.get("definitions"), server.journal.len());
     for (pointer, value, reason) in [
-        ("/users/0/password_hash", json!("x"), "users[0] 'ann': 'password_hash' must be base64"),
-        ("/users/0/tags", json!(null), "users[0] 'ann': 'tags' is missing"),
-        ("/vhosts/0/name", json!(5), "vhosts[0]: 'name' must be a string, not 5"),
-        ("/permissions/0/user", json!("bob"), "permissions[0] 'bob': there is no user 'bob'"),
-        ("/policies/0/definition", json!({ "max-length": -1 }), "policies[0] 'short': Validation failed: "),
+        (
+            "/users/0/password_hash",
+            json!("x"),
+            "users[0] 'ann': 'password_hash' must be base64",
+        ),
+        (
+            "/users/0/tags",
+            json!(null),
+            "users[0] 'ann': 'tags' is missing",
+        ),
+        (
+            "/vhosts/0/name",
+            json!(5),
+            "vhosts[0]: 'name' must be a string, not 5",
+        ),
+        (
+            "/permissions/0/user",
+            json!("bob"),
+            "permissions[0] 'bob': there is no user 'bob'",
+        ),
+        (
+            "/policies/0/definition",
+            json!({ "max-length": -1 }),
+            "policies[0] 'short': Validation failed: ",
+        ),
         ("/exchanges/0/type", json!("topik"), "exchange type 'topik'"),
-        ("/exchanges/0/type", json!(null), "exchanges[0] 'events': 'type' is missing"),
+        (
+            "/exchanges/0/type",
+            json!(null),
+            "exchanges[0] 'events': 'type' is missing",
+        ),
         ("/queues", json!({}), "'queues' must be a list"),
-        ("/queues/0/vhost", json!("shp"), "queues[0] 'orders': there is no virtual host 'shp'"),
-        ("/queues/0/arguments/x-message-ttl", json!("1"), "queues[0] 'orders': invalid arg 'x-message-ttl'"),
-        ("/bindings/0/destination", json!("ordres"), "bindings[0] 'events' -> 'ordres': no queue 'ordres'"),
-        ("/bindings/0/destination_type", json!("q"), "'destination_type' must be queue or exchange"),
+        (
+            "/queues/0/vhost",
+            json!("shp"),
+            "queues[0] 'orders': there is no virtual host 'shp'",
+        ),
+        (
+            "/queues/0/arguments/x-message-ttl",
+            json!("1"),
+            "queues[0] 'orders': invalid arg 'x-message-ttl'",
+        ),
+        (
+            "/bindings/0/destination",
+            json!("ordres"),
+            "bindings[0] 'events' -> 'ordres': no queue 'ordres'",
+        ),
+        (
+            "/bindings/0/destination_type",
+            json!("q"),
+            "'destination_type' must be queue or exchange",
+        ),
         ("/parameters", json!(1), "'parameters' must be a list"),
         ("", json!([]), "not definitions"),
         ("", json!({ "name": "a package" }), "not definitions"),
@@ -73,9 +126,15 @@ fn a_wrong_item_is_named_and_nothing_changes() {
         let mut wrong = sample();
         *wrong.pointer_mut(pointer).unwrap() = value;
         server.check(&format!("POST definitions {wrong} => 400 {reason}"));
-        assert_eq!((server.get("definitions"), server.journal.len()), (before.clone(), records), "{pointer}");
+        assert_eq!(
+            (server.get("definitions"), server.journal.len()),
+            (before.clone(), records),
+            "{pointer}"
+        );
     }
-    server.check("POST definitions {\"queues\":[],} => 400 not JSON: trailing comma at line 1 column 14");
+    server.check(
+        "POST definitions {\"queues\":[],} => 400 not JSON: trailing comma at line 1 column 14",
+    );
 }
 
 #[test]
@@ -100,7 +159,9 @@ fn items_may_name_what_exists_and_what_is_ignored_is_reported() {
         "queus: tabmq knows no such list",
     ]});
     server.check(&format!("POST definitions {definitions} => 200 {ignored}"));
-    server.check(r#"GET exchanges/%2F/x/bindings/source?columns=destination => 200 [{"destination":"old"}]"#);
+    server.check(
+        r#"GET exchanges/%2F/x/bindings/source?columns=destination => 200 [{"destination":"old"}]"#,
+    );
 }
 
 #[test]
@@ -124,11 +185,19 @@ fn what_only_rabbitmq_can_load_is_skipped_with_all_that_needs_it() {
     });
     let mut server = Server::new();
     let (status, body) = server.request(&format!("POST definitions?tabmq_host={{}} {definitions}"));
-    let sentences = body["ignored"].as_array().unwrap().iter().map(|it| it.as_str().unwrap());
+    let sentences = body["ignored"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| it.as_str().unwrap());
     let labels = Vec::from_iter(sentences.map(|it| it.split([' ', ':']).next().unwrap())).join(" ");
     let expected = "users[1] policies[0] policies[1] exchanges[0] queues[1] queues[2] queues[3] bindings[0] parameters[0] parameters[1]";
     assert_eq!((status, &*labels), (200, expected), "{body}");
-    assert_eq!(server.queues.warnings().len(), 11, "over HTTP the console has them too");
+    assert_eq!(
+        server.queues.warnings().len(),
+        11,
+        "over HTTP the console has them too"
+    );
     assert!(!body.to_string().contains("secret"));
     server.check(
         r#"GET queues/%2F/q/bindings?columns=source => 200 [{"source":""},{"source":"hash"}]
@@ -143,14 +212,22 @@ fn what_only_rabbitmq_can_load_is_skipped_with_all_that_needs_it() {
 fn policies_are_applied_once_and_have_a_limit() {
     let mut server = Server::new();
     let queues = Vec::from_iter((0..300).map(|n| json!({ "name": format!("q{n}") })));
-    server.check(&format!("POST definitions {} => 204", json!({ "queues": queues })));
+    server.check(&format!(
+        "POST definitions {} => 204",
+        json!({ "queues": queues })
+    ));
     let policy = |n: i32| json!({ "name": format!("p{n}"), "pattern": ".*", "priority": -n, "definition": { "max-length": n } });
     // With a choice after each policy, this would match 300 million times.
     let policies = Vec::from_iter((0..1000).map(policy));
-    server.check(&format!("POST definitions {} => 204", json!({ "policies": policies })));
+    server.check(&format!(
+        "POST definitions {} => 204",
+        json!({ "policies": policies })
+    ));
     server.check(r#"GET queues/%2F/q7?columns=policy => 200 {"policy":"p0"}"#);
     let more = json!({ "vhosts": [{ "name": "new" }], "policies": [policy(0), policy(1000)] });
-    server.check(&format!("POST definitions {more} => 400 has 1000 policies\n GET vhosts/new => 404"));
+    server.check(&format!(
+        "POST definitions {more} => 400 has 1000 policies\n GET vhosts/new => 404"
+    ));
     Server::loading(server.journal, 0)
         .check(r#"GET exchanges/%2F/amq.topic?columns=policy => 200 {"policy":"p0"}"#);
 }
@@ -172,7 +249,13 @@ fn a_field_that_nothing_reads_warns_and_an_export_has_none() {
         POST definitions {"topic_permissions":[{}]} => 200
         POST definitions {"global_parameters":[{"name":"g"}]} => 200"#,
     );
-    let names = Vec::from_iter(server.queues.warnings().iter().filter_map(|it| it.split('\'').nth(1)));
+    let names = Vec::from_iter(
+        server
+            .queues
+            .warnings()
+            .iter()
+            .filter_map(|it| it.split('\'').nth(1)),
+    );
     assert_eq!(names, ["autoDelete", "tracing", "type"]);
 }
 

@@ -68,11 +68,18 @@ fn a_binding_is_found_at_the_location_of_its_creation() {
     server.check("PUT queues/%2F/q => 201");
     let [one, _] = [1, 2].map(|n| {
         server
-            .request(&format!(r#"POST bindings/%2F/e/amq.match/q/q {{"arguments":{{"z":true,"n":{n}}}}}"#))
+            .request(&format!(
+                r#"POST bindings/%2F/e/amq.match/q/q {{"arguments":{{"z":true,"n":{n}}}}}"#
+            ))
             .1
     });
-    server.check(&format!("DELETE bindings/%2F/e/amq.match/q/{} => 204", one["location"].as_str().unwrap()));
-    server.check(r#"GET bindings/%2F/e/amq.match/q/q?columns=arguments.n => 200 [{"arguments":{"n":2}}]"#);
+    server.check(&format!(
+        "DELETE bindings/%2F/e/amq.match/q/{} => 204",
+        one["location"].as_str().unwrap()
+    ));
+    server.check(
+        r#"GET bindings/%2F/e/amq.match/q/q?columns=arguments.n => 200 [{"arguments":{"n":2}}]"#,
+    );
 }
 
 #[test]
@@ -147,21 +154,33 @@ fn the_scene_has_the_first_messages_of_queues_and_consumers() {
         POST bindings/%2F/e/x/q/q {"routing_key":"k"} => 201
         "#,
     );
-    ["one", &"큐".repeat(50), "three"].into_iter().for_each(|text| server.publish("q", text));
+    ["one", &"큐".repeat(50), "three"]
+        .into_iter()
+        .for_each(|text| server.publish("q", text));
     let session = server.connect(7, "guest");
     server.consume(session, "q", 1);
     let scene = server.get("tabmq/scene/%2F?messages=1");
     let (queue, consumer) = (&scene["queues"][0], &scene["consumers"][0]);
     assert_eq!(
-        [&queue["ready"], &queue["unacked"], &queue["dead_letter_exchange"]],
+        [
+            &queue["ready"],
+            &queue["unacked"],
+            &queue["dead_letter_exchange"]
+        ],
         [&json!(2), &json!(1), &json!("dead")]
     );
     assert_eq!(queue["messages"].as_array().unwrap().len(), 1);
     assert_eq!(queue["messages"][0]["text"], "큐".repeat(33));
-    assert_eq!([&consumer["messages"][0]["text"], &consumer["connection"]], [&json!("one"), &json!(7)]);
+    assert_eq!(
+        [&consumer["messages"][0]["text"], &consumer["connection"]],
+        [&json!("one"), &json!(7)]
+    );
     assert_eq!(scene["connections"][0]["label"], "worker");
     assert_eq!(scene["bindings"].as_array().unwrap().len(), 1);
-    assert_eq!(scene["exchanges"].as_array().unwrap().last().unwrap()["alternate_exchange"], "amq.fanout");
+    assert_eq!(
+        scene["exchanges"].as_array().unwrap().last().unwrap()["alternate_exchange"],
+        "amq.fanout"
+    );
 }
 
 #[test]
@@ -177,7 +196,12 @@ fn health_checks_report_a_blocked_journal() {
         "#,
     );
     assert!(
-        server.get("feature-flags").as_array().unwrap().iter().any(|flag| flag["name"] == "stream_queue")
+        server
+            .get("feature-flags")
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|flag| flag["name"] == "stream_queue")
     );
     server.management.set_blocked(Some("diskFull"));
     server.check("GET health/checks/local-alarms => 503 diskFull");
@@ -190,7 +214,10 @@ fn the_ports_of_the_host_are_listed_and_checked() {
         { "protocol": "amqp/ssl", "host": "127.0.0.1", "port": 5672, "expires": 10 * 24 * 3_600_000 },
         { "protocol": "http/web-stomp", "host": "::", "port": 15674 },
     ]);
-    let host = format!("tabmq_host={}", json!({ "listeners": listeners, "node": { "processors": 2 } }));
+    let host = format!(
+        "tabmq_host={}",
+        json!({ "listeners": listeners, "node": { "processors": 2 } })
+    );
     let mut server = Server::new();
     server.connect(7, "guest");
     server.check(&format!(
@@ -228,7 +255,10 @@ fn a_change_is_answered_after_its_commit() {
         assert_eq!(server.management.pop_response(), None, "{line}");
         server.is_stalled = false;
         server.run();
-        assert!(server.management.pop_response().unwrap().1.status < 300, "{line}");
+        assert!(
+            server.management.pop_response().unwrap().1.status < 300,
+            "{line}"
+        );
     }
 }
 
@@ -241,7 +271,13 @@ fn any_request_gets_one_response() {
         "GET nope => 404\n POST overview => 405\n PATCH queues/%2F/q => 405\n GET queues/%2F/q/get => 405
          GET queues/%2 => 400 escapes\n GET queues/%FF => 400 UTF-8\n PUT queues/%2F/{long} => 400 255 bytes"
     ));
-    let deep = |n| format!(r#"{{"arguments":{}1{}}}"#, r#"{"a":"#.repeat(n), "}".repeat(n));
+    let deep = |n| {
+        format!(
+            r#"{{"arguments":{}1{}}}"#,
+            r#"{"a":"#.repeat(n),
+            "}".repeat(n)
+        )
+    };
     server.check(&format!(
         "PUT queues/%2F/q {} => 400 levels\n PUT queues/%2F/q {} => 400 not_json",
         deep(100),
@@ -284,10 +320,23 @@ fn any_request_gets_one_response() {
         "metadata",
         "value",
     ];
-    for value in ["null", "-1", "1e400", "18446744073709551615", r#""""#, "[[]]", r#"{"":{}}"#] {
-        let body = fields.map(|field| format!(r#""{field}":{value}"#)).join(",");
+    for value in [
+        "null",
+        "-1",
+        "1e400",
+        "18446744073709551615",
+        r#""""#,
+        "[[]]",
+        r#"{"":{}}"#,
+    ] {
+        let body = fields
+            .map(|field| format!(r#""{field}":{value}"#))
+            .join(",");
         for method in ["PUT", "POST", "GET", "DELETE"] {
-            for path in first.iter().flat_map(|first| rest.map(|rest| format!("{first}{rest}"))) {
+            for path in first
+                .iter()
+                .flat_map(|first| rest.map(|rest| format!("{first}{rest}")))
+            {
                 server.begin("PUT vhosts/%2F");
                 server.begin("PUT queues/%2F/q");
                 while server.management.pop_response().is_some() {}

@@ -10,17 +10,30 @@ use tabmq_queues::{DeathReason, Output, SessionId, Table, Value};
 use super::Server;
 
 impl Server {
-    fn send(&mut self, session: SessionId, to: &str, text: &str, properties: &[(&'static str, &str)]) {
+    fn send(
+        &mut self,
+        session: SessionId,
+        to: &str,
+        text: &str,
+        properties: &[(&'static str, &str)],
+    ) {
         let message = JmsMessage {
             id: format!("ID:{text}").into(),
             is_persistent: true,
             priority: 4,
-            properties: Table::from_iter(properties.iter().map(|(name, it)| (*name, Value::text(*it)))),
+            properties: Table::from_iter(
+                properties
+                    .iter()
+                    .map(|(name, it)| (*name, Value::text(*it))),
+            ),
             body_kind: BodyKind::Text,
             body: text.to_owned().into(),
             ..JmsMessage::default()
         };
-        let (to, message) = (Address::parse(to, AddressKind::Queue), message.into_message().unwrap());
+        let (to, message) = (
+            Address::parse(to, AddressKind::Queue),
+            message.into_message().unwrap(),
+        );
         self.queues.check_send(&to, &message).unwrap();
         self.queues.send(session, &to, message, None);
         self.run();
@@ -29,7 +42,14 @@ impl Server {
     fn subscribe(&mut self, session: SessionId, queue: &str, selector: &str) {
         let selector = jms::parse_selector(selector).unwrap().map(Arc::new);
         self.queues
-            .subscribe(session, queue, &SubscriberSpec { selector, ..SubscriberSpec::default() })
+            .subscribe(
+                session,
+                queue,
+                &SubscriberSpec {
+                    selector,
+                    ..SubscriberSpec::default()
+                },
+            )
             .unwrap();
         self.queues.add_credit(session, 100);
         self.run();
@@ -54,7 +74,12 @@ impl Server {
     fn reject_all(&mut self) {
         for output in std::mem::take(&mut self.outputs) {
             if let Output::Delivery(session, delivery) = output {
-                self.queues.reject(session, delivery.id.unwrap(), DeathReason::Rejected, Some(b"no"));
+                self.queues.reject(
+                    session,
+                    delivery.id.unwrap(),
+                    DeathReason::Rejected,
+                    Some(b"no"),
+                );
             }
         }
         self.run();
@@ -67,7 +92,11 @@ impl Server {
 }
 
 fn column(list: &Json, field: &str) -> Json {
-    list.as_array().unwrap().iter().map(|item| item[field].clone()).collect()
+    list.as_array()
+        .unwrap()
+        .iter()
+        .map(|item| item[field].clone())
+        .collect()
 }
 
 #[test]
@@ -80,26 +109,58 @@ fn the_scene_has_topics_subscriptions_selectors_and_groups_but_no_advisories() {
     server.add_subscription("c", "ActiveMQ.Advisory.Queue", "ActiveMQ.Advisory.Queue");
     server.send(session, "topic://news.today", "one", &[("n", "1")]);
     server.send(session, "topic://news.today", "two", &[("n", "2")]);
-    server.send(session, "orders", "tea", &[("kind", "drink"), ("JMSXGroupID", "table")]);
+    server.send(
+        session,
+        "orders",
+        "tea",
+        &[("kind", "drink"), ("JMSXGroupID", "table")],
+    );
     server.send(session, "orders", "cake", &[("kind", "food")]);
-    server.send(session, "orders", "later", &[("AMQ_SCHEDULED_DELAY", "1000")]);
-    server.subscribe(session, "orders", "convert_string_expressions:kind = 'drink'");
+    server.send(
+        session,
+        "orders",
+        "later",
+        &[("AMQ_SCHEDULED_DELAY", "1000")],
+    );
+    server.subscribe(
+        session,
+        "orders",
+        "convert_string_expressions:kind = 'drink'",
+    );
 
     let scene = server.get("tabmq/jms/scene");
-    assert_eq!(column(&scene["exchanges"], "name"), json!(["news.today", "other.*"]));
+    assert_eq!(
+        column(&scene["exchanges"], "name"),
+        json!(["news.today", "other.*"])
+    );
     assert_eq!(column(&scene["exchanges"], "enqueued"), json!([2, 0]));
-    assert_eq!(column(&scene["bindings"], "routing_key"), json!(["n > 1", "n > 1"]));
+    assert_eq!(
+        column(&scene["bindings"], "routing_key"),
+        json!(["n > 1", "n > 1"])
+    );
     let names = json!(["orders", "subscription://a/all", "subscription://b/all"]);
     assert_eq!(column(&scene["queues"], "name"), names);
     assert_eq!(column(&scene["queues"], "ready"), json!([1, 1, 0]));
-    let subscription = json!({ "client_id": "a", "name": "all", "topics": ["news.>"], "selector": "n > 1" });
+    let subscription =
+        json!({ "client_id": "a", "name": "all", "topics": ["news.>"], "selector": "n > 1" });
     assert_eq!(scene["queues"][1]["subscription"], subscription);
     let consumer = &scene["consumers"][0];
-    assert_eq!((&consumer["selector"], &consumer["groups"]), (&json!("kind = 'drink'"), &json!(1)));
+    assert_eq!(
+        (&consumer["selector"], &consumer["groups"]),
+        (&json!("kind = 'drink'"), &json!(1))
+    );
     let held = &consumer["messages"][0];
-    assert_eq!((&held["group"], &held["properties"]), (&json!("table"), &json!(["kind=drink"])));
+    assert_eq!(
+        (&held["group"], &held["properties"]),
+        (&json!("table"), &json!(["kind=drink"]))
+    );
     assert_eq!(scene["scheduled"], 1);
-    assert!(!server.get("tabmq/scene/%2F").to_string().contains("ActiveMQ."));
+    assert!(
+        !server
+            .get("tabmq/scene/%2F")
+            .to_string()
+            .contains("ActiveMQ.")
+    );
 }
 
 #[test]
@@ -109,11 +170,21 @@ fn a_message_that_needs_no_ack_counts_as_dequeued() {
     server.send(session, "orders", "tea", &[]);
     server
         .queues
-        .subscribe(session, "orders", &SubscriberSpec { no_ack: true, ..SubscriberSpec::default() })
+        .subscribe(
+            session,
+            "orders",
+            &SubscriberSpec {
+                no_ack: true,
+                ..SubscriberSpec::default()
+            },
+        )
         .unwrap();
     server.queues.add_credit(session, 1);
     server.run();
-    assert_eq!(column(&server.get("tabmq/jms/scene")["queues"], "dequeued"), json!([1]));
+    assert_eq!(
+        column(&server.get("tabmq/jms/scene")["queues"], "dequeued"),
+        json!([1])
+    );
 }
 
 #[test]
@@ -165,7 +236,11 @@ fn a_retry_sends_each_dead_letter_back_and_leaves_what_has_no_place() {
     server.check(
         r#"PUT queues/%2F/full {"durable":true,"arguments":{"x-max-length":1,"x-overflow":"reject-publish"}} => 201"#,
     );
-    for (to, queue) in [("orders", "orders"), ("topic://news", "subscription://a/all"), ("full", "full")] {
+    for (to, queue) in [
+        ("orders", "orders"),
+        ("topic://news", "subscription://a/all"),
+        ("full", "full"),
+    ] {
         server.send(session, to, to, &[("n", "2")]);
         server.subscribe(session, queue, "");
     }
@@ -185,8 +260,14 @@ fn a_retry_sends_each_dead_letter_back_and_leaves_what_has_no_place() {
     assert_eq!(server.column(dead, "payload"), json!(["full", "stranger"]));
     for queue in ["orders", "subscription%3A%2F%2Fa%2Fall"] {
         let message = &server.get(&format!("tabmq/jms/queues/{queue}/messages"))[0];
-        assert_eq!((&message["properties"], &message["died_in"]), (&json!({ "n": "2" }), &Json::Null));
-        assert_eq!((&message["class"], &message["persistent"]), (&json!("TextMessage"), &json!(true)));
+        assert_eq!(
+            (&message["properties"], &message["died_in"]),
+            (&json!({ "n": "2" }), &Json::Null)
+        );
+        assert_eq!(
+            (&message["class"], &message["persistent"]),
+            (&json!("TextMessage"), &json!(true))
+        );
     }
 }
 
@@ -196,18 +277,33 @@ fn schedules_are_listed_from_the_journal_and_deleted_by_their_job() {
     let session = server.connect(1, "guest");
     server.check("GET tabmq/jms/schedules => 200 []");
     for (text, delay) in [("a", "3000"), ("b", "1000"), ("c", "2000")] {
-        server.send(session, "topic://news", text, &[("AMQ_SCHEDULED_DELAY", delay)]);
+        server.send(
+            session,
+            "topic://news",
+            text,
+            &[("AMQ_SCHEDULED_DELAY", delay)],
+        );
     }
 
     let mut server = Server::loading(server.journal, 0);
-    assert_eq!(server.column("tabmq/jms/schedules", "due"), json!([3000, 1000, 2000]));
-    assert_eq!(server.column("tabmq/jms/schedules?count=2", "payload"), json!(["a", "b"]));
+    assert_eq!(
+        server.column("tabmq/jms/schedules", "due"),
+        json!([3000, 1000, 2000])
+    );
+    assert_eq!(
+        server.column("tabmq/jms/schedules?count=2", "payload"),
+        json!(["a", "b"])
+    );
     let second = server.get("tabmq/jms/schedules")[1].clone();
     assert_eq!(second["destination"], "topic://news");
     let job = second["properties"]["scheduledJobId"].as_str().unwrap();
-    server
-        .check(&format!("DELETE tabmq/jms/schedules/{job} => 204\nDELETE tabmq/jms/schedules/{job} => 404"));
+    server.check(&format!(
+        "DELETE tabmq/jms/schedules/{job} => 204\nDELETE tabmq/jms/schedules/{job} => 404"
+    ));
 
     let mut server = Server::loading(server.journal, 0);
-    assert_eq!(server.column("tabmq/jms/schedules", "payload"), json!(["a", "c"]));
+    assert_eq!(
+        server.column("tabmq/jms/schedules", "payload"),
+        json!(["a", "c"])
+    );
 }

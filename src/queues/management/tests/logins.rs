@@ -23,7 +23,9 @@ fn users_and_permissions_are_kept() {
     );
     let mut server = Server::loading(server.journal, 0);
     server.log_in("ann", "p");
-    server.check(r#"GET whoami => 200 {"is_internal_user":true,"name":"ann","tags":["management","other"]}"#);
+    server.check(
+        r#"GET whoami => 200 {"is_internal_user":true,"name":"ann","tags":["management","other"]}"#,
+    );
     server.log_in("ann", "wrong");
     server.check(r#"GET whoami => 401 {"error":"not_authorized","reason":"Not_Authorized"}"#);
     server.login = None;
@@ -41,10 +43,17 @@ fn users_and_permissions_are_kept() {
 
 #[test]
 fn tags_and_permissions_limit_each_endpoint() {
-    const PUBLISH: &str = r#"{"routing_key":"q","payload":"","payload_encoding":"string","properties":{}}"#;
+    const PUBLISH: &str =
+        r#"{"routing_key":"q","payload":"","payload_encoding":"string","properties":{}}"#;
     const GET: &str = r#"{"count":1,"ackmode":"ack_requeue_true","encoding":"auto"}"#;
     // Each user has permissions in `/` for names that begin with `own`, and none in `v`.
-    let tags = ["", "management", "policymaker", "monitoring", "administrator"];
+    let tags = [
+        "",
+        "management",
+        "policymaker",
+        "monitoring",
+        "administrator",
+    ];
     for (line, statuses) in [
         ("GET overview", [401, 200, 200, 200, 200]),
         ("GET queues/%2F/q", [401, 200, 200, 200, 200]),
@@ -57,17 +66,35 @@ fn tags_and_permissions_limit_each_endpoint() {
         ("POST definitions {}", [401, 401, 401, 401, 204]),
         ("PUT vhosts/new", [401, 401, 401, 401, 201]),
         ("DELETE users/guest", [401, 401, 401, 401, 204]),
-        (r#"PUT policies/%2F/p {"pattern":"","definition":{"expires":9}}"#, [401, 401, 201, 401, 201]),
-        (r#"PUT policies/v/p {"pattern":"","definition":{"expires":9}}"#, [401, 401, 401, 401, 201]),
-        ("GET connections/127.0.0.1:7%20-%3E%20127.0.0.1:5672", [401, 401, 401, 200, 200]),
-        ("DELETE connections/127.0.0.1:7%20-%3E%20127.0.0.1:5672", [401, 401, 401, 401, 204]),
-        ("DELETE connections/username/guest", [401, 401, 401, 401, 204]),
+        (
+            r#"PUT policies/%2F/p {"pattern":"","definition":{"expires":9}}"#,
+            [401, 401, 201, 401, 201],
+        ),
+        (
+            r#"PUT policies/v/p {"pattern":"","definition":{"expires":9}}"#,
+            [401, 401, 401, 401, 201],
+        ),
+        (
+            "GET connections/127.0.0.1:7%20-%3E%20127.0.0.1:5672",
+            [401, 401, 401, 200, 200],
+        ),
+        (
+            "DELETE connections/127.0.0.1:7%20-%3E%20127.0.0.1:5672",
+            [401, 401, 401, 401, 204],
+        ),
+        (
+            "DELETE connections/username/guest",
+            [401, 401, 401, 401, 204],
+        ),
         ("PUT queues/%2F/own", [401, 201, 201, 201, 201]),
         ("PUT queues/%2F/other", [401; 5]),
         ("PUT queues/v/own", [401; 5]),
         ("DELETE queues/%2F/q/contents", [401; 5]),
         (&format!("POST queues/%2F/q/get {GET}"), [401; 5]),
-        (&format!("POST exchanges/%2F//publish {PUBLISH}"), [401, 400, 400, 400, 400]),
+        (
+            &format!("POST exchanges/%2F//publish {PUBLISH}"),
+            [401, 400, 400, 400, 400],
+        ),
         ("GET tabmq/queues/%2F/q/messages", [401; 5]),
         ("POST tabmq/queues/%2F/q/retry", [401; 5]),
     ] {
@@ -97,9 +124,16 @@ fn lists_leave_out_what_is_not_the_users() {
     let session = server.connect(7, "guest");
     server.consume(session, "q", 0);
     server.log_in("ann", "p");
-    for list in
-        ["vhosts", "queues", "exchanges", "bindings", "connections", "channels", "consumers", "policies"]
-    {
+    for list in [
+        "vhosts",
+        "queues",
+        "exchanges",
+        "bindings",
+        "connections",
+        "channels",
+        "consumers",
+        "policies",
+    ] {
         server.check(&format!("GET {list} => 200 []"));
     }
 }

@@ -12,7 +12,12 @@ fn take(server: &mut Server, queue: &str, count: u64, ackmode: &str) -> Json {
 }
 
 fn payloads(messages: &Json) -> Vec<&str> {
-    messages.as_array().unwrap().iter().map(|message| message["payload"].as_str().unwrap()).collect()
+    messages
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|message| message["payload"].as_str().unwrap())
+        .collect()
 }
 
 #[test]
@@ -25,8 +30,12 @@ fn a_message_comes_back_as_it_was_published() {
         "headers": { "list": [i64::MAX, 1.5, { "deep": true }], "text": "큐" },
     });
     let message = json!({ "routing_key": "q", "payload": "/wAB", "payload_encoding": "base64", "properties": properties });
-    server.check(&format!(r#"POST exchanges/%2F/amq.default/publish {message} => 200 {{"routed":true}}"#));
-    server.check(&format!(r#"POST exchanges/%2F/amq.direct/publish {message} => 200 {{"routed":false}}"#));
+    server.check(&format!(
+        r#"POST exchanges/%2F/amq.default/publish {message} => 200 {{"routed":true}}"#
+    ));
+    server.check(&format!(
+        r#"POST exchanges/%2F/amq.direct/publish {message} => 200 {{"routed":false}}"#
+    ));
     let expected = json!([{
         "exchange": "", "routing_key": "q", "payload": "/wAB", "payload_encoding": "base64", "payload_bytes": 3,
         "message_count": 0, "redelivered": false, "properties": properties,
@@ -82,7 +91,10 @@ fn each_ackmode_settles_in_its_way() {
         ("reject_requeue_false", [37, 3]),
     ] {
         let mut server = with_backlog();
-        assert_eq!(payloads(&take(&mut server, "work", 3, ackmode)), ["0", "1", "2"]);
+        assert_eq!(
+            payloads(&take(&mut server, "work", 3, ackmode)),
+            ["0", "1", "2"]
+        );
         assert_eq!(counts(&mut server), left, "{ackmode}");
     }
 }
@@ -91,8 +103,14 @@ fn each_ackmode_settles_in_its_way() {
 fn browsing_changes_nothing() {
     let mut server = with_backlog();
     let records = server.journal.len();
-    assert_eq!(payloads(&server.get("tabmq/queues/%2F/work/messages?skip=38&count=5")), ["38", "39"]);
-    assert_eq!(payloads(&server.get("tabmq/queues/%2F/work/messages?skip=25&count=1&truncate=1")), ["2"]);
+    assert_eq!(
+        payloads(&server.get("tabmq/queues/%2F/work/messages?skip=38&count=5")),
+        ["38", "39"]
+    );
+    assert_eq!(
+        payloads(&server.get("tabmq/queues/%2F/work/messages?skip=25&count=1&truncate=1")),
+        ["2"]
+    );
     assert_eq!(server.journal.len(), records);
     assert_eq!(counts(&mut server), [40, 0]);
 }
@@ -112,7 +130,10 @@ fn a_retry_moves_dead_letters_back_and_leaves_other_messages() {
     );
     let mut server = Server::loading(server.journal, 0);
     let moved = take(&mut server, "work", 99, "reject_requeue_false");
-    assert_eq!(payloads(&moved), (0..40).map(|n| n.to_string()).collect::<Vec<_>>());
+    assert_eq!(
+        payloads(&moved),
+        (0..40).map(|n| n.to_string()).collect::<Vec<_>>()
+    );
     assert_eq!(moved[0]["routing_key"], "work");
     server.check(
         r#"
@@ -134,6 +155,10 @@ fn a_request_ends_when_its_queue_or_virtual_host_is_deleted() {
         server.begin(deletion);
         server.is_stalled = false;
         server.run();
-        assert_eq!(std::iter::from_fn(|| server.management.pop_response()).count(), 4, "{deletion}");
+        assert_eq!(
+            std::iter::from_fn(|| server.management.pop_response()).count(),
+            4,
+            "{deletion}"
+        );
     }
 }

@@ -5,7 +5,8 @@ use tabmq_base::time::Instant;
 
 use super::Server;
 
-const SHOVEL: &str = r#"{"src-uri":"amqp://","src-queue":"a","dest-uri":"amqp://","dest-queue":"b"}"#;
+const SHOVEL: &str =
+    r#"{"src-uri":"amqp://","src-queue":"a","dest-uri":"amqp://","dest-queue":"b"}"#;
 
 #[test]
 fn a_shovel_is_declared_reported_and_deleted() {
@@ -66,12 +67,25 @@ fn a_policymaker_can_not_shovel_from_or_to_a_virtual_host_without_access() {
             json!("amqp://guest:guest@localhost/other"),
             json!(["amqp://", "amqp:///other"]),
         ] {
-            server.check(&format!(r#"{} => 400 may not connect to vhost "other""#, put(end, uri)));
+            server.check(&format!(
+                r#"{} => 400 may not connect to vhost "other""#,
+                put(end, uri)
+            ));
         }
         // A login is checked when the shovel starts.
-        for uri in ["amqp://ann:p@localhost/other", "amqp://guest:@/other", "amqp://:@/other"] {
+        for uri in [
+            "amqp://ann:p@localhost/other",
+            "amqp://guest:@/other",
+            "amqp://:@/other",
+        ] {
             server.check(&format!("{} => 201", put(end, json!(uri))));
-            assert!(server.queues.shovels("/").all(|it| it.reason.unwrap().contains("refused")), "{uri}");
+            assert!(
+                server
+                    .queues
+                    .shovels("/")
+                    .all(|it| it.reason.unwrap().contains("refused")),
+                "{uri}"
+            );
             server.check("DELETE parameters/shovel/%2F/s => 204");
         }
     }
@@ -116,22 +130,63 @@ fn global_parameters_and_the_cluster_name_are_kept() {
 fn what_tabmq_lacks_is_named() {
     let mut server = Server::new();
     for (list, item, feature) in [
-        ("parameters/federation-upstream", "parameters/federation-upstream/%2F/u", "federation"),
-        ("parameters/other", "parameters/other/%2F/u", "parameters of the component 'other'"),
-        ("federation-links", "federation-links/vhost/%2F/id/node/restart", "federation"),
-        ("operator-policies", "operator-policies/%2F/p", "operator policies"),
-        ("vhost-limits/%2F", "vhost-limits/%2F/max-queues", "limits for virtual hosts"),
-        ("user-limits", "user-limits/guest/max-channels", "limits for users"),
-        ("users/guest/topic-permissions", "topic-permissions/%2F/guest", "topic permissions"),
-        ("stream/connections", "stream/super-streams/%2F/s", "stream protocol"),
+        (
+            "parameters/federation-upstream",
+            "parameters/federation-upstream/%2F/u",
+            "federation",
+        ),
+        (
+            "parameters/other",
+            "parameters/other/%2F/u",
+            "parameters of the component 'other'",
+        ),
+        (
+            "federation-links",
+            "federation-links/vhost/%2F/id/node/restart",
+            "federation",
+        ),
+        (
+            "operator-policies",
+            "operator-policies/%2F/p",
+            "operator policies",
+        ),
+        (
+            "vhost-limits/%2F",
+            "vhost-limits/%2F/max-queues",
+            "limits for virtual hosts",
+        ),
+        (
+            "user-limits",
+            "user-limits/guest/max-channels",
+            "limits for users",
+        ),
+        (
+            "users/guest/topic-permissions",
+            "topic-permissions/%2F/guest",
+            "topic permissions",
+        ),
+        (
+            "stream/connections",
+            "stream/super-streams/%2F/s",
+            "stream protocol",
+        ),
         ("traces", "traces/%2F/t", "tracing"),
-        ("extensions", "queues/quorum/%2F/q/replicas/add", "cluster of queue servers"),
+        (
+            "extensions",
+            "queues/quorum/%2F/q/replicas/add",
+            "cluster of queue servers",
+        ),
     ] {
         assert_eq!(server.get(list), json!([]));
         for (method, expected) in [("PUT", 400), ("GET", 404), ("DELETE", 404)] {
             let (status, body) = server.request(&format!("{method} {item}"));
-            let is_named = body.to_string().contains(&format!("tabmq has no {feature}"));
-            assert!(status == expected && is_named, "{method} {item}: {status} {body}");
+            let is_named = body
+                .to_string()
+                .contains(&format!("tabmq has no {feature}"));
+            assert!(
+                status == expected && is_named,
+                "{method} {item}: {status} {body}"
+            );
         }
     }
     server.check(

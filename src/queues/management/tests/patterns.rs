@@ -24,7 +24,10 @@ fn a_list_is_filtered_with_the_expressions_of_policies() {
 }
 
 fn page(names: &[&str]) -> serde_json::Value {
-    let (items, count) = (Vec::from_iter(names.iter().map(|name| json!({ "name": name }))), names.len());
+    let (items, count) = (
+        Vec::from_iter(names.iter().map(|name| json!({ "name": name }))),
+        names.len(),
+    );
     json!({
         "total_count": 2, "filtered_count": count, "item_count": count, "items": items,
         "page": 1, "page_size": 100, "page_count": count.min(1),
@@ -34,13 +37,24 @@ fn page(names: &[&str]) -> serde_json::Value {
 #[test]
 fn a_policy_that_is_too_slow_for_all_names_is_refused_or_skipped() {
     let mut server = Server::new();
-    let policy = |pattern| json!({ "name": "p", "pattern": pattern, "definition": { "max-length": 5 } });
+    let policy =
+        |pattern| json!({ "name": "p", "pattern": pattern, "definition": { "max-length": 5 } });
     let slow = policy(r"^(\w+\.?)+\1$");
     let queues = Vec::from_iter((0..25).map(|n| json!({ "name": format!("{n:q>250}!") })));
     // With the names in the same file, and with those that exist.
-    for file in [json!({ "policies": [slow], "queues": queues }), json!({ "policies": [slow] })] {
+    for file in [
+        json!({ "policies": [slow], "queues": queues }),
+        json!({ "policies": [slow] }),
+    ] {
         let (status, body) = server.request(&format!("POST definitions {file}"));
-        assert!(status == 200 && body["ignored"][0].as_str().unwrap().contains("too many steps"), "{body}");
+        assert!(
+            status == 200
+                && body["ignored"][0]
+                    .as_str()
+                    .unwrap()
+                    .contains("too many steps"),
+            "{body}"
+        );
     }
     server.check(&format!(
         "PUT policies/%2F/p {slow} => 400 too many steps
@@ -48,5 +62,12 @@ fn a_policy_that_is_too_slow_for_all_names_is_refused_or_skipped() {
         PUT policies/%2F/p {} => 201",
         policy(r".*(?<!\.dlq)$")
     ));
-    assert_eq!(server.queues.queues("/").filter(|queue| queue.policy.is_some()).count(), 25);
+    assert_eq!(
+        server
+            .queues
+            .queues("/")
+            .filter(|queue| queue.policy.is_some())
+            .count(),
+        25
+    );
 }

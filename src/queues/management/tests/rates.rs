@@ -21,8 +21,7 @@ fn a_rate_follows_the_traffic_and_needs_no_timer() {
     publish_during(&mut server, 0..23);
     server.queues.tick(Instant(23_000));
     let rates = "columns=messages_details,message_stats.publish_details,message_stats.publish";
-    let expected =
-        r#"{"messages_details":{"rate":2.0},"message_stats":{"publish":46,"publish_details":{"rate":2.0}}}"#;
+    let expected = r#"{"messages_details":{"rate":2.0},"message_stats":{"publish":46,"publish_details":{"rate":2.0}}}"#;
     server.check(&format!(
         r#"GET queues/%2F/q?{rates} => 200 {expected}
         GET vhosts/%2F?{rates} => 200 {expected}
@@ -32,7 +31,10 @@ fn a_rate_follows_the_traffic_and_needs_no_timer() {
     assert_eq!(server.queues.deadline(), None);
     // The first tick after a silence samples the end of the interval in which the traffic has stopped.
     server.queues.tick(Instant(100_000));
-    assert_eq!(server.get("queues/%2F/q")["message_stats"]["publish_details"], json!({ "rate": 0.0 }));
+    assert_eq!(
+        server.get("queues/%2F/q")["message_stats"]["publish_details"],
+        json!({ "rate": 0.0 })
+    );
     server.check(
         r#"DELETE queues/%2F/q/contents => 204
         GET queues/%2F/q?columns=messages_ready_details => 200 {"messages_ready_details":{"rate":-9.2}}
@@ -47,7 +49,8 @@ fn samples_go_back_as_far_as_they_are_remembered() {
     publish_during(&mut server, 0..12);
     server.queues.tick(Instant(31_000));
     let samples = [(30_000, 24), (20_000, 24), (10_000, 20), (0, 0)];
-    let samples = samples.map(|(timestamp, sample)| json!({ "timestamp": timestamp, "sample": sample }));
+    let samples =
+        samples.map(|(timestamp, sample)| json!({ "timestamp": timestamp, "sample": sample }));
     assert_eq!(
         server.get("queues/%2F/q?lengths_age=60&lengths_incr=10")["messages_details"],
         json!({ "rate": 0.0, "avg": 17.0, "avg_rate": 0.8, "samples": samples })
@@ -55,7 +58,13 @@ fn samples_go_back_as_far_as_they_are_remembered() {
     publish_during(&mut server, 35..501);
     let queue = server.get("queues/%2F/q?msg_rates_age=500&msg_rates_incr=5");
     let details = &queue["message_stats"]["publish_details"];
-    assert_eq!((details["samples"].as_array().unwrap().len(), &details["avg_rate"]), (65, &json!(2.0)));
+    assert_eq!(
+        (
+            details["samples"].as_array().unwrap().len(),
+            &details["avg_rate"]
+        ),
+        (65, &json!(2.0))
+    );
 
     let queues = Vec::from_iter((0..70).map(|n| json!({ "name": format!("q{n}") })));
     server.check(&format!(
@@ -77,8 +86,13 @@ fn each_kind_of_delivery_is_counted_and_outlasts_its_channel() {
     server.queues.get(session, "q", false).unwrap();
     server.consume(session, "q", 0);
     server.queues.get(session, "q", false).unwrap();
-    let ids =
-        server.outputs.iter().filter_map(|it| if let Output::Delivery(_, it) = it { it.id } else { None });
+    let ids = server.outputs.iter().filter_map(|it| {
+        if let Output::Delivery(_, it) = it {
+            it.id
+        } else {
+            None
+        }
+    });
     let ids = Vec::from_iter(ids);
     server.queues.settle(session, &ids[..1], Outcome::Ack);
     server.queues.settle(session, &ids[1..], Outcome::Requeue);
@@ -86,8 +100,16 @@ fn each_kind_of_delivery_is_counted_and_outlasts_its_channel() {
     let counts = |server: &mut Server, path| {
         let found = server.get(path);
         let stats = &found.get(0).unwrap_or(&found)["message_stats"];
-        ["get_no_ack", "get", "get_empty", "deliver", "redeliver", "deliver_get", "ack"]
-            .map(|it| stats[it].clone())
+        [
+            "get_no_ack",
+            "get",
+            "get_empty",
+            "deliver",
+            "redeliver",
+            "deliver_get",
+            "ack",
+        ]
+        .map(|it| stats[it].clone())
     };
     let expected = [1, 1, 1, 2, 1, 4, 1];
     for path in ["queues/%2F/q", "channels", "vhosts", "overview"] {

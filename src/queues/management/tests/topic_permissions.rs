@@ -36,7 +36,11 @@ fn each_way_to_read_a_topic_needs_the_read_permission_in_the_default_host() {
             let (status, body) = server.request(request);
             let is_refused = status == 401 && body.to_string().contains("refused");
             let may = read == Some("^payroll$");
-            assert_eq!((status < 300, is_refused), (may, !may), "{read:?} {request}: {body}");
+            assert_eq!(
+                (status < 300, is_refused),
+                (may, !may),
+                "{read:?} {request}: {body}"
+            );
         }
     }
 }
@@ -81,7 +85,9 @@ fn no_other_request_leads_to_the_topic_of_another_host() {
                 r#"POST exchanges/team/{exchange}/publish {{"routing_key":"{key}","payload":"","payload_encoding":"string","properties":{{"headers":{{{headers}}}}}}} => 200"#
             ));
         }
-        server.request(r#"PUT queues/team/payroll {"durable":true,"arguments":{"x-queue-type":"stream"}}"#);
+        server.request(
+            r#"PUT queues/team/payroll {"durable":true,"arguments":{"x-queue-type":"stream"}}"#,
+        );
     }
     let [theirs, own] = ["/", "team"].map(|vhost| server.queues.queue(vhost, "payroll").unwrap());
     assert_eq!((theirs.counters.published, own.counters.published), (0, 4));

@@ -9,7 +9,9 @@ use crate::expression::Expression;
 pub(super) fn value<'a>(of: &mut Evaluation<'a, '_>, expression: &'a Expression) -> Operand<'a> {
     of.steps += 1;
     let truth = match expression {
-        Expression::Negative(inner) => return compute(b'-', &Long(0), &value(of, inner)).unwrap_or(Null),
+        Expression::Negative(inner) => {
+            return compute(b'-', &Long(0), &value(of, inner)).unwrap_or(Null);
+        }
         Expression::Arithmetic(sign, pair) => {
             return compute(*sign, &value(of, &pair[0]), &value(of, &pair[1])).unwrap_or(Null);
         }
@@ -37,7 +39,11 @@ pub(super) fn value<'a>(of: &mut Evaluation<'a, '_>, expression: &'a Expression)
 }
 
 fn truth<'a>(of: &mut Evaluation<'a, '_>, expression: &'a Expression) -> Option<bool> {
-    if let Bool(is) = value(of, expression) { Some(is) } else { None }
+    if let Bool(is) = value(of, expression) {
+        Some(is)
+    } else {
+        None
+    }
 }
 
 fn known<'a>(of: &mut Evaluation<'a, '_>, pair: &'a [Expression; 2]) -> Option<[Operand<'a>; 2]> {
@@ -58,13 +64,16 @@ fn order(left: &Operand, right: &Operand) -> Option<Ordering> {
 
 /// RabbitMQ's integers have no limit. Here a result beyond 64 bits becomes a double.
 fn compute<'a>(sign: u8, left: &Operand, right: &Operand) -> Option<Operand<'a>> {
-    let exact = left.integer().zip(right.integer()).and_then(|(left, right)| match sign {
-        b'+' => left.checked_add(right),
-        b'-' => left.checked_sub(right),
-        b'*' => left.checked_mul(right),
-        b'%' => (right != 0).then(|| left.wrapping_rem(right)),
-        _ => None,
-    });
+    let exact = left
+        .integer()
+        .zip(right.integer())
+        .and_then(|(left, right)| match sign {
+            b'+' => left.checked_add(right),
+            b'-' => left.checked_sub(right),
+            b'*' => left.checked_mul(right),
+            b'%' => (right != 0).then(|| left.wrapping_rem(right)),
+            _ => None,
+        });
     let (left, right) = (left.double()?, right.double()?);
     exact.map(Long).or(match sign {
         b'+' => Some(Double(left + right)),

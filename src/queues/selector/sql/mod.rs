@@ -27,11 +27,15 @@ impl Sql {
     /// Parses an expression.
     pub fn parse(source: &str) -> Result<Self, Invalid> {
         if source.chars().count() > CHARACTERS_MAX {
-            return Err(Invalid(format!("an expression has at most {CHARACTERS_MAX} characters")));
+            return Err(Invalid(format!(
+                "an expression has at most {CHARACTERS_MAX} characters"
+            )));
         }
         let tokens = crate::tokens::split(source, &str::trim_ascii_start, tokens::next)?;
         if tokens.len() > TOKENS_MAX {
-            return Err(Invalid(format!("an expression has at most {TOKENS_MAX} tokens")));
+            return Err(Invalid(format!(
+                "an expression has at most {TOKENS_MAX} tokens"
+            )));
         }
         crate::parser::parse(source, tokens, Some(parser::negation)).map(Self)
     }
@@ -40,7 +44,11 @@ impl Sql {
     /// added to `steps`.
     pub fn matches<'a>(&'a self, field: &dyn Fn(Name) -> Operand<'a>, steps: &mut u64) -> bool {
         let field = |name: &str| Name::of(name).map_or(Operand::Null, field);
-        let mut evaluation = Evaluation { field: &field, converts: false, steps: 0 };
+        let mut evaluation = Evaluation {
+            field: &field,
+            converts: false,
+            steps: 0,
+        };
         let result = evaluate::value(&mut evaluation, &self.0);
         *steps += evaluation.steps as u64;
         result == Operand::Bool(true)

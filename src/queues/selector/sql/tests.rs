@@ -18,17 +18,39 @@ fn field(name: Name) -> Operand<'static> {
 
 #[test]
 fn an_expression_is_true_false_or_unknown() {
-    let selects = |text: &str| Sql::parse(text).unwrap().matches(&|name| field(name), &mut 0);
+    let selects = |text: &str| {
+        Sql::parse(text)
+            .unwrap()
+            .matches(&|name| field(name), &mut 0)
+    };
     let (yes, no) = (Some(true), Some(false));
     for (text, expected) in [
-        ("n / 2 = x AND n % 2 = 1 AND -n * 2 + 010 = 0 AND x = 0.25E+1", yes),
-        ("9223372036854775807 + 1 > 0 AND 2147483647 + 1 = 2147483648", yes),
+        (
+            "n / 2 = x AND n % 2 = 1 AND -n * 2 + 010 = 0 AND x = 0.25E+1",
+            yes,
+        ),
+        (
+            "9223372036854775807 + 1 > 0 AND 2147483647 + 1 = 2147483648",
+            yes,
+        ),
         ("NOT n = 4 AND NOT NOT yes AND n != 4 AND n <> '5'", yes),
-        (r#"s = "it's 100%" AND [a [[b]].c] = 'it''s 100%' AND s > 'it' AND a.s = s"#, yes),
-        ("s LIKE '!it_s %!%' ESCAPE '!' AND p.subject NOT LIKE 'x%'", yes),
-        ("raw = 0xFF00 AND properties.subject = 0x6F72646572 AND raw <> 'ÿ'", yes),
+        (
+            r#"s = "it's 100%" AND [a [[b]].c] = 'it''s 100%' AND s > 'it' AND a.s = s"#,
+            yes,
+        ),
+        (
+            "s LIKE '!it_s %!%' ESCAPE '!' AND p.subject NOT LIKE 'x%'",
+            yes,
+        ),
+        (
+            "raw = 0xFF00 AND properties.subject = 0x6F72646572 AND raw <> 'ÿ'",
+            yes,
+        ),
         ("n IN (1, x * 2, 'a') AND h.priority NOT IN (none, 5)", yes),
-        ("none IS NULL AND p.to IS NULL AND n IS NOT NULL AND UTC() - 1 = 999", yes),
+        (
+            "none IS NULL AND p.to IS NULL AND n IS NOT NULL AND UTC() - 1 = 999",
+            yes,
+        ),
         ("none = 1 OR yes", yes),
         ("n = '5'", no),
         ("s > 1", no),
@@ -43,15 +65,25 @@ fn an_expression_is_true_false_or_unknown() {
         ("s + 'a' = 'a'", None),
         ("n", None),
     ] {
-        let truth = [(selects(text), true), (selects(&format!("NOT ({text})")), false)];
-        assert_eq!(truth.iter().find(|it| it.0).map(|it| it.1), expected, "{text}");
+        let truth = [
+            (selects(text), true),
+            (selects(&format!("NOT ({text})")), false),
+        ];
+        assert_eq!(
+            truth.iter().find(|it| it.0).map(|it| it.1),
+            expected,
+            "{text}"
+        );
     }
 }
 
 #[test]
 fn what_rabbitmq_lacks_is_refused() {
-    let [long, many, deep] =
-        [format!("s = '{}'", "é".repeat(4091)), "NOT ".repeat(200) + "n", "(".repeat(199)];
+    let [long, many, deep] = [
+        format!("s = '{}'", "é".repeat(4091)),
+        "NOT ".repeat(200) + "n",
+        "(".repeat(199),
+    ];
     let wrong = "; n =; n BETWEEN 1 AND 2; yes and yes; left = 1; n = NULL; 1 IS NULL; n = 1 = TRUE; p.other = 1; h.ttl = 1; \
                  a.b.c = 1; _n = 1; n = 0xF; n = 1.; s = 'a; [a = 1; UTC = 1; f(n); n = 1 /* why */; n = NOT yes; é";
     for text in wrong.split("; ").chain([&*long, &many, &deep]) {

@@ -19,10 +19,21 @@ pub const PROPERTIES: [&str; 13] = [
     "group_sequence",
     "reply_to_group_id",
 ];
-const KEYWORDS: [&str; 11] =
-    ["NOT", "AND", "OR", "LIKE", "ESCAPE", "IN", "IS", "TRUE", "FALSE", "NULL", "UTC"];
+const KEYWORDS: [&str; 11] = [
+    "NOT", "AND", "OR", "LIKE", "ESCAPE", "IN", "IS", "TRUE", "FALSE", "NULL", "UTC",
+];
 /// Like the keywords in other than capitals, these are no names.
-const RESERVED: [&str; 9] = ["EXISTS", "NAN", "INF", "LOWER", "UPPER", "LEFT", "RIGHT", "SUBSTRING", "DATE"];
+const RESERVED: [&str; 9] = [
+    "EXISTS",
+    "NAN",
+    "INF",
+    "LOWER",
+    "UPPER",
+    "LEFT",
+    "RIGHT",
+    "SUBSTRING",
+    "DATE",
+];
 
 /// What an expression asks of a message.
 #[derive(Debug, Clone, Copy)]
@@ -43,9 +54,10 @@ impl<'a> Name<'a> {
         match text.split_once('.') {
             None => Some(Self::Now),
             Some(("a" | "application_properties", name)) => Some(Self::Application(name)),
-            Some(("p" | "properties", name)) => {
-                PROPERTIES.iter().position(|it| *it == name).map(Self::Property)
-            }
+            Some(("p" | "properties", name)) => PROPERTIES
+                .iter()
+                .position(|it| *it == name)
+                .map(Self::Property),
             Some(("h" | "header", "priority")) => Some(Self::Priority),
             _ => None,
         }
@@ -56,21 +68,28 @@ impl<'a> Name<'a> {
 pub fn binary(bytes: &[u8]) -> Operand<'_> {
     Operand::Text(match std::str::from_utf8(bytes) {
         Ok(text) => text.into(),
-        Err(_) => {
-            String::from_iter([char::MAX].into_iter().chain(bytes.iter().map(|it| char::from(*it)))).into()
-        }
+        Err(_) => String::from_iter(
+            [char::MAX]
+                .into_iter()
+                .chain(bytes.iter().map(|it| char::from(*it))),
+        )
+        .into(),
     })
 }
 
 pub(super) fn next(text: &str) -> Result<(Token, usize), &'static str> {
     match text.as_bytes() {
         [quote @ (b'\'' | b'"'), ..] => {
-            let (string, length) = quoted(text, (*quote).into()).ok_or("a string without an end")?;
+            let (string, length) =
+                quoted(text, (*quote).into()).ok_or("a string without an end")?;
             Ok((Token::Text(string), length))
         }
         [b'[', ..] => {
             let (name, length) = quoted(text, ']').ok_or("a name without an end")?;
-            Ok((Token::Name(["a.", &name.replace("[[", "[")].concat()), length))
+            Ok((
+                Token::Name(["a.", &name.replace("[[", "[")].concat()),
+                length,
+            ))
         }
         [b'!', b'=', ..] => Ok((Token::Symbol("<>"), 2)),
         [b'0', b'x', digits @ ..] => hexadecimal(digits).ok_or("a wrong binary"),
@@ -81,13 +100,19 @@ pub(super) fn next(text: &str) -> Result<(Token, usize), &'static str> {
 }
 
 fn word(text: &str) -> Result<(Token, usize), &'static str> {
-    let word = &text[..count(text.as_bytes(), |byte| byte.is_ascii_alphanumeric() || b"_.".contains(byte))];
+    let word = &text[..count(text.as_bytes(), |byte| {
+        byte.is_ascii_alphanumeric() || b"_.".contains(byte)
+    })];
     let token = match word.split_once('.') {
         Some((_, name)) if name.is_empty() || name.contains('.') || Name::of(word).is_none() => {
             return Err("an unknown field");
         }
         Some(_) => Token::Name(word.to_owned()),
-        None => match KEYWORDS.iter().chain(&RESERVED).find(|known| known.eq_ignore_ascii_case(word)) {
+        None => match KEYWORDS
+            .iter()
+            .chain(&RESERVED)
+            .find(|known| known.eq_ignore_ascii_case(word))
+        {
             Some(keyword) if KEYWORDS.contains(&word) => Token::Symbol(keyword),
             Some(_) => return Err("a reserved word"),
             None => Token::Name(["a.", word].concat()),
@@ -115,6 +140,9 @@ fn number(text: &str) -> Option<(Token, usize)> {
         }
     }
     let digits = &text[..end];
-    let number = digits.parse().map(Operand::Long).or_else(|_| digits.parse().map(Operand::Double));
+    let number = digits
+        .parse()
+        .map(Operand::Long)
+        .or_else(|_| digits.parse().map(Operand::Double));
     Some((Token::Literal(number.ok()?), end))
 }

@@ -14,8 +14,8 @@ use bytes::{Bytes, BytesMut};
 use tabmq_base::time::Instant;
 use tabmq_queues::jms::{VHOST, fields};
 use tabmq_queues::{
-    Client, Commit, ConnectionId, Delivery, DeliveryId, Error, ErrorKind, JobPause, JobQueue, Message,
-    NewJob, Outcome, Output, Queues, SessionId, Table, Value,
+    Client, Commit, ConnectionId, Delivery, DeliveryId, Error, ErrorKind, JobPause, JobQueue,
+    Message, NewJob, Outcome, Output, Queues, SessionId, Table, Value,
 };
 
 use crate::host::WINDOW_BYTES;
@@ -67,7 +67,11 @@ pub struct Connection {
 
 impl Connection {
     pub fn new(id: ConnectionId, name: String) -> Self {
-        Self { id: id.0, name, ..Self::default() }
+        Self {
+            id: id.0,
+            name,
+            ..Self::default()
+        }
     }
 
     pub fn receive(&mut self, bytes: &[u8]) {
@@ -88,9 +92,18 @@ impl Connection {
     }
 
     /// Does what is due. `Roster` says when to call it. True if the queues may have new outputs.
-    pub fn serve(&mut self, now: Instant, is_blocked: bool, is_full: bool, queues: &mut Queues) -> bool {
+    pub fn serve(
+        &mut self,
+        now: Instant,
+        is_blocked: bool,
+        is_full: bool,
+        queues: &mut Queues,
+    ) -> bool {
         // If a queue was deleted, the client connects again, which declares it.
-        self.is_closed |= self.jobs.as_ref().is_some_and(|jobs| jobs.counts(queues).is_none());
+        self.is_closed |= self
+            .jobs
+            .as_ref()
+            .is_some_and(|jobs| jobs.counts(queues).is_none());
         let mut has_worked = false;
         while let Some(request) = self.next_request() {
             // `Unused` must not overtake the last job of a closed tab, whose files it would give up.
@@ -102,7 +115,10 @@ impl Connection {
             }
             has_worked = true;
             if let Err(error) = self.carry_out(now, request, is_full, queues) {
-                self.send(&Response::Refusal { call, reason: &error.text });
+                self.send(&Response::Refusal {
+                    call,
+                    reason: &error.text,
+                });
             }
         }
         self.reply(is_full, queues);
@@ -117,9 +133,17 @@ impl Connection {
                     Some(jobs) if jobs.held(queues, id).is_none() => jobs.release(queues, id),
                     _ => self.send_job(0, id.0, &delivery),
                 },
-                (None, Some((Request { call, op: Op::Failed | Op::List, .. }, _))) => {
-                    self.send_job(*call, delivery.message_id.0, &delivery)
-                }
+                (
+                    None,
+                    Some((
+                        Request {
+                            call,
+                            op: Op::Failed | Op::List,
+                            ..
+                        },
+                        _,
+                    )),
+                ) => self.send_job(*call, delivery.message_id.0, &delivery),
                 (None, Some((request, _))) => {
                     let request = request.clone();
                     let result = self.move_job(&request, &delivery, queues);
@@ -128,22 +152,41 @@ impl Connection {
                 (None, None) => {}
             },
             Output::Barrier(_) => match self.reading.take() {
-                Some((Request { call, op: Op::Failed | Op::List, .. }, _)) => {
-                    self.send(&Response::Reply { call, ok: true })
-                }
-                Some((Request { op, call, id, note, delay, .. }, Ok(ok))) => {
-                    self.writes.push_back((Commit::latest(queues), call, Write::Moved(ok)));
+                Some((
+                    Request {
+                        call,
+                        op: Op::Failed | Op::List,
+                        ..
+                    },
+                    _,
+                )) => self.send(&Response::Reply { call, ok: true }),
+                Some((
+                    Request {
+                        op,
+                        call,
+                        id,
+                        note,
+                        delay,
+                        ..
+                    },
+                    Ok(ok),
+                )) => {
+                    self.writes
+                        .push_back((Commit::latest(queues), call, Write::Moved(ok)));
                     if ok && op == Op::Fail && delay.is_none() {
                         self.notices.push(Notice::Failed { id, note });
                     }
                 }
-                Some((Request { call, .. }, Err(error))) => {
-                    self.send(&Response::Refusal { call, reason: &error.text })
-                }
+                Some((Request { call, .. }, Err(error))) => self.send(&Response::Refusal {
+                    call,
+                    reason: &error.text,
+                }),
                 None => {}
             },
             Output::Confirm { .. } => {}
-            Output::Cancelled(..) | Output::Failed(..) | Output::Evicted { .. } => self.is_closed = true,
+            Output::Cancelled(..) | Output::Failed(..) | Output::Evicted { .. } => {
+                self.is_closed = true
+            }
         }
     }
 
@@ -154,14 +197,21 @@ impl Connection {
 
     /// The second one reads, so that it waits behind no delivery.
     fn sessions(&self) -> [SessionId; 2] {
-        [1, 2].map(|number| SessionId { connection: ConnectionId(self.id), number })
+        [1, 2].map(|number| SessionId {
+            connection: ConnectionId(self.id),
+            number,
+        })
     }
 
     fn next_request(&mut self) -> Option<Request> {
         if self.is_closed || self.reading.is_some() {
             return None;
         }
-        self.next.take().or_else(|| frame::read(&mut self.input)?.inspect_err(|_| self.is_closed = true).ok())
+        self.next.take().or_else(|| {
+            frame::read(&mut self.input)?
+                .inspect_err(|_| self.is_closed = true)
+                .ok()
+        })
     }
 
     fn open(&mut self, now: Instant, request: &Request, queues: &mut Queues) -> Result<(), Error> {
@@ -172,15 +222,23 @@ impl Connection {
         let [session, reader] = self.sessions();
         let properties = Table::from_iter([("connection_name", Value::text(&request.note))]);
         let (vhost, name) = (VHOST.into(), self.name.clone());
-        let client =
-            Client { vhost, name, protocol: Some(JobQueue::PROTOCOL), properties, ..Client::default() };
+        let client = Client {
+            vhost,
+            name,
+            protocol: Some(JobQueue::PROTOCOL),
+            properties,
+            ..Client::default()
+        };
         queues.connect(session.connection, client)?;
         queues.open_session(reader);
         self.jobs = Some(JobQueue::open(queues, session, &request.name)?);
         (self.jobs_name, self.watch.listens) = (request.name.clone(), request.listens);
         self.adopt_pause(now, request.pause, queues);
         self.follow_pause(now, queues);
-        self.send(&Response::Reply { call: request.call, ok: true });
+        self.send(&Response::Reply {
+            call: request.call,
+            ok: true,
+        });
         Ok(())
     }
 
@@ -191,8 +249,11 @@ impl Connection {
         is_full: bool,
         queues: &mut Queues,
     ) -> Result<(), Error> {
-        let (call, delivery, [_, reader]) = (request.call, DeliveryId(request.tag), self.sessions());
-        let Some(jobs) = &mut self.jobs else { return self.open(now, &request, queues) };
+        let (call, delivery, [_, reader]) =
+            (request.call, DeliveryId(request.tag), self.sessions());
+        let Some(jobs) = &mut self.jobs else {
+            return self.open(now, &request, queues);
+        };
         if (request.op == Op::Probe || request.op == Op::Add && request.is_repeat)
             && let Some((_, commit)) = jobs.look_up(queues, &request.id)
         {
@@ -208,29 +269,55 @@ impl Connection {
             Op::Retry => is_full && !JobQueue::may_move(queues),
             _ => false,
         };
-        self.awaits_removal |= matches!(request.op, Op::Remove | Op::Cancel | Op::Clear | Op::Unused);
+        self.awaits_removal |=
+            matches!(request.op, Op::Remove | Op::Cancel | Op::Clear | Op::Unused);
         match request.op {
             _ if lacks_room => return Err(ErrorKind::Exhausted.because(FULL)),
             Op::Add => {
-                let Request { id, body, content_type, note: options, files, has_pieces, delay, .. } = request;
-                let job = NewJob { body, content_type, options, files, has_pieces };
+                let Request {
+                    id,
+                    body,
+                    content_type,
+                    note: options,
+                    files,
+                    has_pieces,
+                    delay,
+                    ..
+                } = request;
+                let job = NewJob {
+                    body,
+                    content_type,
+                    options,
+                    files,
+                    has_pieces,
+                };
                 jobs.add(queues, &id, job, delay.unwrap_or(0))?;
-                self.writes.push_back((Commit::latest(queues), call, Write::Added(id)));
+                self.writes
+                    .push_back((Commit::latest(queues), call, Write::Added(id)));
             }
             Op::Claim => {
                 let claimed = jobs.claim(queues, &request.id, request.added);
                 if let Some(DeliveryId(tag)) = claimed {
-                    self.send(&Response::Claimed { added: request.added, tag });
+                    self.send(&Response::Claimed {
+                        added: request.added,
+                        tag,
+                    });
                 }
-                self.send(&Response::Reply { call, ok: claimed.is_some() });
+                self.send(&Response::Reply {
+                    call,
+                    ok: claimed.is_some(),
+                });
             }
             Op::Done => {
                 let is_done = jobs.finish(queues, delivery, &request.id, request.added);
-                self.removals.push_back((Commit::latest(queues), call, is_done));
+                self.removals
+                    .push_back((Commit::latest(queues), call, is_done));
                 jobs.end_backoff(queues);
                 // Another worker may have got the job meanwhile.
-                self.notices.extend((is_done && request.tag == 0).then_some(Notice::Cancelled));
-                self.notices.extend((is_done && !request.is_quiet).then(|| Notice::done(request)));
+                self.notices
+                    .extend((is_done && request.tag == 0).then_some(Notice::Cancelled));
+                self.notices
+                    .extend((is_done && !request.is_quiet).then(|| Notice::done(request)));
             }
             Op::Announce => {
                 self.notices.push(Notice::done(request));
@@ -243,20 +330,29 @@ impl Connection {
             }
             Op::Remove | Op::Cancel => {
                 let is_removed = jobs.remove(queues, &request.id, request.op == Op::Cancel);
-                self.removals.push_back((Commit::latest(queues), call, is_removed));
-                self.notices.extend((is_removed && request.op == Op::Cancel).then_some(Notice::Cancelled));
+                self.removals
+                    .push_back((Commit::latest(queues), call, is_removed));
+                self.notices
+                    .extend((is_removed && request.op == Op::Cancel).then_some(Notice::Cancelled));
             }
             Op::Clear => {
                 jobs.clear(queues);
-                self.removals.push_back((Commit::latest(queues), call, true));
+                self.removals
+                    .push_back((Commit::latest(queues), call, true));
                 self.notices.push(Notice::Cancelled);
             }
             Op::Unused => {
                 request.ids.retain(|id| jobs.look_up(queues, id).is_none());
-                let commit =
-                    if request.ids.is_empty() { Commit::latest(queues) } else { Commit::new_write(queues) };
+                let commit = if request.ids.is_empty() {
+                    Commit::latest(queues)
+                } else {
+                    Commit::new_write(queues)
+                };
                 self.removals.push_back((commit, call, true));
-                self.send(&Response::Unused { call, ids: &request.ids });
+                self.send(&Response::Unused {
+                    call,
+                    ids: &request.ids,
+                });
             }
             Op::Fail | Op::Retry | Op::Failed => {
                 let messages = match request.op {
@@ -272,7 +368,11 @@ impl Connection {
                 let page = (request.state, request.added, request.count as usize);
                 let rows = jobs.list(queues, reader, page, &request.known);
                 let total = jobs.counts(queues).into_iter().flatten().sum();
-                self.send(&Response::Rows { call, rows: &rows, total });
+                self.send(&Response::Rows {
+                    call,
+                    rows: &rows,
+                    total,
+                });
                 queues.barrier(reader, false);
                 self.reading = Some((request, Ok(false)));
             }
@@ -282,7 +382,10 @@ impl Connection {
             }
             Op::Progress => {
                 if jobs.set_progress(queues, delivery, &request.note) {
-                    self.notices.push(Notice::Progress { id: request.id, note: request.note });
+                    self.notices.push(Notice::Progress {
+                        id: request.id,
+                        note: request.note,
+                    });
                 }
             }
             Op::Limit => jobs.set_limit(queues, request.count)?,
@@ -299,8 +402,15 @@ impl Connection {
     }
 
     /// Replaces a job by one with the request's failure, or for a retry, without any.
-    fn move_job(&self, request: &Request, delivery: &Delivery, queues: &mut Queues) -> Result<bool, Error> {
-        let Some(jobs) = &self.jobs else { return Ok(false) };
+    fn move_job(
+        &self,
+        request: &Request,
+        delivery: &Delivery,
+        queues: &mut Queues,
+    ) -> Result<bool, Error> {
+        let Some(jobs) = &self.jobs else {
+            return Ok(false);
+        };
         let ([session, _], old) = (self.sessions(), delivery.message_id);
         let place = (jobs.queue(request.op == Op::Retry), old);
         let mut job = Message::clone(&delivery.message);
@@ -309,7 +419,9 @@ impl Connection {
             headers.remove(FAILURE);
             let mut result = Ok(false);
             queues.replace_message(session, jobs.queue(true), old, &mut |queues| {
-                result = jobs.put_again(queues, place, &request.id, job.clone(), Some(0)).map(|()| true);
+                result = jobs
+                    .put_again(queues, place, &request.id, job.clone(), Some(0))
+                    .map(|()| true);
                 result.is_ok()
             });
             return result;
@@ -320,7 +432,9 @@ impl Connection {
         }
         headers.set(FAILURE, Value::text(&request.note));
         queues.atomically(|queues| {
-            queues.moving(old, |queues| jobs.put_again(queues, place, &request.id, job, request.delay))?;
+            queues.moving(old, |queues| {
+                jobs.put_again(queues, place, &request.id, job, request.delay)
+            })?;
             queues.settle(session, &[DeliveryId(request.tag)], Outcome::Ack);
             Ok(true)
         })
@@ -328,8 +442,9 @@ impl Connection {
 
     /// On a full disk, new jobs are taken back. A job that has moved is still stored at its old place.
     fn reply(&mut self, is_full: bool, queues: &mut Queues) {
-        while let Some((commit, call, write)) =
-            self.writes.pop_front_if(|it| is_full || it.0.is_stored(queues))
+        while let Some((commit, call, write)) = self
+            .writes
+            .pop_front_if(|it| is_full || it.0.is_stored(queues))
         {
             let ok = match (write, commit.is_stored(queues)) {
                 (Write::Moved(ok), _) => ok,

@@ -23,13 +23,18 @@ impl Connection {
 
     /// Takes what a client has learned from an earlier server, unless this one knows better.
     pub(super) fn adopt_pause(&mut self, now: Instant, facts: PauseFacts, queues: &mut Queues) {
-        let Some(jobs) = self.jobs.as_ref().filter(|jobs| jobs.pause(queues).revision < facts.revision)
+        let Some(jobs) = self
+            .jobs
+            .as_ref()
+            .filter(|jobs| jobs.pause(queues).revision < facts.revision)
         else {
             return;
         };
         let mut pause = JobPause::default();
         (pause.revision, pause.is_manual) = (facts.revision, facts.is_manual);
-        pause.refusal = facts.status.map(|status| (status, now + Duration::from_millis(facts.left_ms)));
+        pause.refusal = facts
+            .status
+            .map(|status| (status, now + Duration::from_millis(facts.left_ms)));
         jobs.set_pause(queues, pause);
     }
 
@@ -42,12 +47,18 @@ impl Connection {
             pause.revision += 1;
             jobs.set_pause(queues, pause);
         }
-        if self.told_pause.replace(pause).is_none_or(|told| told.revision != pause.revision) {
+        if self
+            .told_pause
+            .replace(pause)
+            .is_none_or(|told| told.revision != pause.revision)
+        {
             self.send(&Response::Pause(PauseFacts {
                 revision: pause.revision,
                 is_manual: pause.is_manual,
                 status: pause.refusal.map(|(status, _)| status),
-                left_ms: pause.refusal.map_or(0, |(_, until)| until.since(now).as_millis() as u64),
+                left_ms: pause
+                    .refusal
+                    .map_or(0, |(_, until)| until.since(now).as_millis() as u64),
             }));
         }
         has_ended

@@ -13,12 +13,17 @@ pub struct Roster {
 impl Roster {
     /// A connection has opened the jobs of this name.
     pub fn add(&mut self, name: &str, connection: ConnectionId) {
-        self.by_name.entry(name.to_owned()).or_default().push(connection);
+        self.by_name
+            .entry(name.to_owned())
+            .or_default()
+            .push(connection);
     }
 
     /// Such a connection has closed.
     pub fn remove(&mut self, name: &str, connection: ConnectionId) {
-        let Some(connections) = self.by_name.get_mut(name) else { return };
+        let Some(connections) = self.by_name.get_mut(name) else {
+            return;
+        };
         connections.retain(|other| *other != connection);
         if connections.is_empty() {
             self.by_name.remove(name);
@@ -38,7 +43,8 @@ impl Roster {
     /// Wakes the connections whose jobs have changed. True if there are any.
     pub fn wake_changed(&mut self, queues: &mut Queues) -> bool {
         let mut changed = Vec::new();
-        let mut add = |name: &str| changed.extend(self.by_name.get(name).into_iter().flatten().copied());
+        let mut add =
+            |name: &str| changed.extend(self.by_name.get(name).into_iter().flatten().copied());
         if JobQueue::take_changes(queues, &mut add) {
             changed.extend(self.by_name.values().flatten().copied());
         }

@@ -20,15 +20,39 @@ const UNREAD_BYTES_MAX: usize = 32 << 20;
 /// What the other connections with the same jobs learn.
 #[derive(Debug, Clone)]
 pub enum Notice {
-    Done { id: String, note: String, status: Option<u16>, result: Bytes },
-    Failed { id: String, note: String },
-    Progress { id: String, note: String },
+    Done {
+        id: String,
+        note: String,
+        status: Option<u16>,
+        result: Bytes,
+    },
+    Failed {
+        id: String,
+        note: String,
+    },
+    Progress {
+        id: String,
+        note: String,
+    },
     Cancelled,
 }
 
 impl Notice {
-    pub(super) fn done(Request { id, note, status, body, .. }: Request) -> Self {
-        Self::Done { id, note, status, result: body }
+    pub(super) fn done(
+        Request {
+            id,
+            note,
+            status,
+            body,
+            ..
+        }: Request,
+    ) -> Self {
+        Self::Done {
+            id,
+            note,
+            status,
+            result: body,
+        }
     }
 }
 
@@ -50,18 +74,30 @@ pub(super) struct Watch {
 impl Connection {
     pub fn deadline(&self) -> Option<Instant> {
         let pause_ends_at = self.told_pause.and_then(|pause| Some(pause.refusal?.1));
-        let Watch { counts_at, ping_at, silent_at, .. } = self.watch;
-        earliest(earliest(counts_at, ping_at), earliest(silent_at, pause_ends_at))
+        let Watch {
+            counts_at,
+            ping_at,
+            silent_at,
+            ..
+        } = self.watch;
+        earliest(
+            earliest(counts_at, ping_at),
+            earliest(silent_at, pause_ends_at),
+        )
     }
 
     /// The notices since the last call, with the name of their jobs.
     pub fn take_notices(&mut self) -> Option<(String, Vec<Notice>)> {
-        (!self.notices.is_empty()).then(|| (self.jobs_name.clone(), std::mem::take(&mut self.notices)))
+        (!self.notices.is_empty())
+            .then(|| (self.jobs_name.clone(), std::mem::take(&mut self.notices)))
     }
 
     pub fn tell(&mut self, notices: &[Notice], queues: &mut Queues) {
         let Some(jobs) = &self.jobs else { return };
-        if notices.iter().any(|notice| matches!(notice, Notice::Cancelled)) {
+        if notices
+            .iter()
+            .any(|notice| matches!(notice, Notice::Cancelled))
+        {
             for delivery in jobs.cancelled(queues) {
                 self.send(&Response::Cancelled { tag: delivery.0 });
             }
@@ -69,9 +105,20 @@ impl Connection {
         for notice in notices {
             match notice {
                 _ if !self.watch.listens || self.output.len() > UNREAD_BYTES_MAX => return,
-                Notice::Done { id, note, status, result } => {
-                    frame::write(&mut self.output, &Response::Done { id, note, status: *status }, result)
-                }
+                Notice::Done {
+                    id,
+                    note,
+                    status,
+                    result,
+                } => frame::write(
+                    &mut self.output,
+                    &Response::Done {
+                        id,
+                        note,
+                        status: *status,
+                    },
+                    result,
+                ),
                 Notice::Failed { id, note } => self.send(&Response::Failed { id, note }),
                 Notice::Progress { id, note } if self.output.len() < WINDOW_BYTES => {
                     self.send(&Response::Progress { id, note })
@@ -90,7 +137,9 @@ impl Connection {
             && self.output.len() < WINDOW_BYTES;
         let watch = &mut self.watch;
         watch.counts_at = has_news.then(|| watch.counts_at.unwrap_or(now + COUNTS_EVERY));
-        watch.ping_at = jobs.is_working(queues).then(|| watch.ping_at.unwrap_or(now + PING_EVERY));
+        watch.ping_at = jobs
+            .is_working(queues)
+            .then(|| watch.ping_at.unwrap_or(now + PING_EVERY));
         let is_back = has_heard && watch.silence.take().is_some();
         if has_heard {
             (watch.pings, watch.silent_at) = (0, Some(now + SILENT_AFTER));
@@ -105,7 +154,8 @@ impl Connection {
         // Also if another worker has taken the new job, so that the two share the next ones.
         if let Some((revision, is_pinged @ false)) = &mut watch.silence
             && jobs.has_room(queues)
-            && (*revision != jobs.revision(queues) || jobs.counts(queues).is_some_and(|it| it[0] > 0))
+            && (*revision != jobs.revision(queues)
+                || jobs.counts(queues).is_some_and(|it| it[0] > 0))
         {
             (*is_pinged, pings) = (true, true);
         }
@@ -124,11 +174,21 @@ impl Connection {
 
     pub(super) fn send_counts(&mut self, queues: &Queues) {
         self.watch.told = self.facts(queues);
-        self.watch.told.into_iter().for_each(|(counts, _)| self.send(&Response::Counts { counts }));
+        self.watch
+            .told
+            .into_iter()
+            .for_each(|(counts, _)| self.send(&Response::Counts { counts }));
     }
 
     fn facts(&self, queues: &Queues) -> Option<([u64; 4], u64)> {
         let jobs = self.jobs.as_ref()?;
-        Some((jobs.counts(queues)?, if self.watch.listens { jobs.revision(queues) } else { 0 }))
+        Some((
+            jobs.counts(queues)?,
+            if self.watch.listens {
+                jobs.revision(queues)
+            } else {
+                0
+            },
+        ))
     }
 }

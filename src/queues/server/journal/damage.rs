@@ -32,23 +32,43 @@ impl Reports {
     }
 
     pub fn foreign(&mut self, offsets: Range<i64>) {
-        self.add("foreign", offsets, "have records of another program, which the queue server ignores");
+        self.add(
+            "foreign",
+            offsets,
+            "have records of another program, which the queue server ignores",
+        );
     }
 
     pub fn repaired(&mut self, offsets: Range<i64>, repair: &str) {
         let message = format!("{JOURNAL_TOPIC} has lost definitions: {repair}");
-        self.0.push(Damage { kind: "definitions", from: offsets.start, to: offsets.end, message });
+        self.0.push(Damage {
+            kind: "definitions",
+            from: offsets.start,
+            to: offsets.end,
+            message,
+        });
     }
 
     fn add(&mut self, kind: &'static str, offsets: Range<i64>, what: &str) {
         let is_full = self.0.len() >= REPORTS_MAX;
         let last = self.0.iter().rposition(|it| it.kind == kind);
-        let last = last.filter(|at| is_full || self.0[*at].to == offsets.start).map(|at| self.0.remove(at));
-        let (from, to) = last
-            .map_or((offsets.start, offsets.end), |it| (it.from.min(offsets.start), it.to.max(offsets.end)));
+        let last = last
+            .filter(|at| is_full || self.0[*at].to == offsets.start)
+            .map(|at| self.0.remove(at));
+        let (from, to) = last.map_or((offsets.start, offsets.end), |it| {
+            (it.from.min(offsets.start), it.to.max(offsets.end))
+        });
         let some = if is_full { "some of the " } else { "" };
-        let message = format!("{some}offsets {from} to {} of {JOURNAL_TOPIC} {what}", to - 1);
-        self.0.push(Damage { kind, from, to, message });
+        let message = format!(
+            "{some}offsets {from} to {} of {JOURNAL_TOPIC} {what}",
+            to - 1
+        );
+        self.0.push(Damage {
+            kind,
+            from,
+            to,
+            message,
+        });
     }
 
     pub fn take(&mut self) -> Vec<Damage> {

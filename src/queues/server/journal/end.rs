@@ -30,8 +30,10 @@ impl End {
             "write to" => "Write",
             _ => "Describe",
         };
-        let reason =
-            format!("Can't {action} the topic {JOURNAL_TOPIC}: {}", failure.naming(operation, JOURNAL_TOPIC));
+        let reason = format!(
+            "Can't {action} the topic {JOURNAL_TOPIC}: {}",
+            failure.naming(operation, JOURNAL_TOPIC)
+        );
         let is_denied = *failure == Failure::Code(ErrorCode::TopicAuthorizationFailed);
         Err(Self::Failed(if action == "read" && !is_denied {
             format!("{reason}. {SALVAGE}")

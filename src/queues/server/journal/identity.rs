@@ -72,7 +72,11 @@ impl Identity {
     /// exist, which needs the same permission.
     pub fn probe(&mut self, now: Instant, net: &mut Net) {
         let body = EndTxnRequest::default().with_transactional_id(transactional_id());
-        self.send(now, net, body.with_producer_id(messages::ProducerId(i64::MAX)).into());
+        self.send(
+            now,
+            net,
+            body.with_producer_id(messages::ProducerId(i64::MAX)).into(),
+        );
     }
 
     /// Asks about the server with the last epoch.
@@ -80,7 +84,10 @@ impl Identity {
         self.send(
             now,
             net,
-            DescribeTransactionsRequest { transactional_ids: vec![transactional_id()] }.into(),
+            DescribeTransactionsRequest {
+                transactional_ids: vec![transactional_id()],
+            }
+            .into(),
         );
     }
 
@@ -89,11 +96,21 @@ impl Identity {
             return;
         }
         let Some(coordinator) = self.coordinator else {
-            let body =
-                FindCoordinatorRequest::default().with_key(transactional_id().0).with_key_type(TRANSACTION);
-            return self.retry.sent(Some(net.send_to_any(now, body.into(), 3, REQUEST_TIMEOUT)));
+            let body = FindCoordinatorRequest::default()
+                .with_key(transactional_id().0)
+                .with_key_type(TRANSACTION);
+            return self
+                .retry
+                .sent(Some(net.send_to_any(now, body.into(), 3, REQUEST_TIMEOUT)));
         };
-        self.retry.sent(Some(net.send(now, coordinator, Lane::Meta, body, 4, REQUEST_TIMEOUT)));
+        self.retry.sent(Some(net.send(
+            now,
+            coordinator,
+            Lane::Meta,
+            body,
+            4,
+            REQUEST_TIMEOUT,
+        )));
     }
 
     /// Takes a response. Returns the coordinator's reply once there is one.
@@ -130,7 +147,9 @@ impl Identity {
 
     /// Why there is no reply, if brokers have refused for unusually long.
     pub fn obstacle(&self, now: Instant) -> Option<String> {
-        let (error, _) = self.refusal.filter(|(_, since)| now.since(*since) >= REFUSAL_USUAL)?;
+        let (error, _) = self
+            .refusal
+            .filter(|(_, since)| now.since(*since) >= REFUSAL_USUAL)?;
         Some(format!(
             "the journal's cluster gives no transactional id: {}. Its topic __transaction_state needs as many \
              running brokers as transaction.state.log.replication.factor and transaction.state.log.min.isr say",
@@ -156,19 +175,27 @@ impl Identity {
             }
             Response::InitProducerId(body) => {
                 Failure::check(body.error_code)?;
-                Ok(Some(Reply::Epoch((ProducerId(body.producer_id.0), ProducerEpoch(body.producer_epoch)))))
+                Ok(Some(Reply::Epoch((
+                    ProducerId(body.producer_id.0),
+                    ProducerEpoch(body.producer_epoch),
+                ))))
             }
             Response::EndTxn(body) => match Failure::check(body.error_code) {
-                Err(failure @ Failure::Code(ErrorCode::TransactionalIdAuthorizationFailed)) => Err(failure),
+                Err(failure @ Failure::Code(ErrorCode::TransactionalIdAuthorizationFailed)) => {
+                    Err(failure)
+                }
                 Err(failure) if failure.is_retriable() => Err(failure),
                 _ => Ok(Some(Reply::Allowed)),
             },
             Response::DescribeTransactions(body) => {
-                let state = body.transaction_states.first().ok_or_else(Failure::incomplete)?;
+                let state = body
+                    .transaction_states
+                    .first()
+                    .ok_or_else(Failure::incomplete)?;
                 match Failure::check(state.error_code) {
-                    Ok(()) => {
-                        Ok(Some(Reply::IsOutsider(Some(state.transaction_timeout_ms == OUTSIDER_TIMEOUT_MS))))
-                    }
+                    Ok(()) => Ok(Some(Reply::IsOutsider(Some(
+                        state.transaction_timeout_ms == OUTSIDER_TIMEOUT_MS,
+                    )))),
                     Err(failure) if failure.is_retriable() => Err(failure),
                     Err(_) => Ok(Some(Reply::IsOutsider(None))),
                 }

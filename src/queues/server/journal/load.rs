@@ -57,7 +57,12 @@ struct Pass {
 
 impl Load {
     /// A load of the records before `until`, or of all that are committed.
-    pub fn new(options: Options, tombstones_kept: Duration, until: Option<i64>, pages: Pages) -> Self {
+    pub fn new(
+        options: Options,
+        tombstones_kept: Duration,
+        until: Option<i64>,
+        pages: Pages,
+    ) -> Self {
         let retry = Retry::default();
         Self {
             options,
@@ -75,7 +80,10 @@ impl Load {
     /// A load beside a running server. That server writes live records again before it trims them, so a fixed end could
     /// miss them. The result is only good for checks: a slow pass may miss tombstones.
     pub fn following(options: Options, pages: Pages) -> Self {
-        Self { is_following: true, ..Self::new(options, Duration::MAX, Some(i64::MAX), pages) }
+        Self {
+            is_following: true,
+            ..Self::new(options, Duration::MAX, Some(i64::MAX), pages)
+        }
     }
 
     /// Sends the next request. At the end, returns the queues, the offset after their records, and what was skipped.
@@ -86,8 +94,16 @@ impl Load {
         partition: &Partition,
     ) -> Result<Option<(Queues, i64, Reports)>, End> {
         let until = self.until.unwrap_or(i64::MAX);
-        if let Some(Pass { mut queues, began_at, skew, count, start, mut reports, markers, .. }) =
-            self.pass.take_if(|pass| pass.next >= until)
+        if let Some(Pass {
+            mut queues,
+            began_at,
+            skew,
+            count,
+            start,
+            mut reports,
+            markers,
+            ..
+        }) = self.pass.take_if(|pass| pass.next >= until)
             && (self.last_count.replace(count) == Some(count)
                 || skew == net.skew() && now.since(began_at) < self.tombstones_kept)
         {
@@ -96,10 +112,15 @@ impl Load {
             }
             queues.set_skew(net.skew());
             queues.loaded(now).map_err(unreadable)?;
-            queues.take_repairs().iter().for_each(|repair| reports.repaired(start..until, repair));
+            queues
+                .take_repairs()
+                .iter()
+                .for_each(|repair| reports.repaired(start..until, repair));
             return Ok(Some((queues, until, reports)));
         }
-        let Some(term) = partition.term(now, net) else { return Ok(None) };
+        let Some(term) = partition.term(now, net) else {
+            return Ok(None);
+        };
         if self.term.replace(term) != Some(term) {
             (self.pass, self.last_count, self.retry) = (None, None, Retry::default());
         }
@@ -107,14 +128,22 @@ impl Load {
             self.retry.sent(match &self.pass {
                 None if self.until.is_none() => partition.list_offset(now, net, LATEST),
                 None => partition.list_offset(now, net, EARLIEST),
-                Some(pass) => self.pages.fetch(now, net, partition, pass.next, FETCH_BYTES),
+                Some(pass) => self
+                    .pages
+                    .fetch(now, net, partition, pass.next, FETCH_BYTES),
             });
         }
         Ok(None)
     }
 
     /// Takes a response.
-    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<(), End> {
+    pub fn answered(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        answer: Answer,
+    ) -> Result<(), End> {
         if !self.retry.ends(tag) {
             return Ok(());
         }
@@ -159,7 +188,9 @@ impl Load {
     }
 
     fn read(&mut self, net: &Net, answer: Answer) -> Result<bool, End> {
-        let (Some(pass), Some(until)) = (&mut self.pass, self.until) else { return Ok(false) };
+        let (Some(pass), Some(until)) = (&mut self.pass, self.until) else {
+            return Ok(false);
+        };
         let until = if self.is_following { i64::MAX } else { until };
         match self.pages.read(net, answer, pass.next..until)? {
             Page::Damaged(offsets) => {
@@ -169,16 +200,33 @@ impl Load {
                 Ok(true)
             }
             Page::Searching => Ok(true),
-            Page::Records { records, foreign, markers, offsets, high_watermark, .. } => {
-                let until = *self.until.insert(if self.is_following { high_watermark } else { until });
+            Page::Records {
+                records,
+                foreign,
+                markers,
+                offsets,
+                high_watermark,
+                ..
+            } => {
+                let until = *self.until.insert(if self.is_following {
+                    high_watermark
+                } else {
+                    until
+                });
                 for (key, is_set) in markers {
                     pass.markers.retain(|own| *own != key);
-                    pass.markers.extend(is_set.then(|| Bytes::copy_from_slice(&key)));
+                    pass.markers
+                        .extend(is_set.then(|| Bytes::copy_from_slice(&key)));
                 }
-                foreign.into_iter().for_each(|offsets| pass.reports.foreign(offsets));
+                foreign
+                    .into_iter()
+                    .for_each(|offsets| pass.reports.foreign(offsets));
                 pass.count += records.len() as u64;
                 pass.next = offsets.end;
-                for (offset, record) in records.into_iter().filter(|(_, record)| record.key != FENCE_KEY) {
+                for (offset, record) in records
+                    .into_iter()
+                    .filter(|(_, record)| record.key != FENCE_KEY)
+                {
                     pass.queues.load(offset, record).map_err(unreadable)?;
                 }
                 Ok(!offsets.is_empty() || pass.next >= until)
@@ -201,5 +249,7 @@ fn half_moved() -> End {
 }
 
 fn unreadable(LoadError(reason): LoadError) -> End {
-    End::Failed(format!("Can't load the topic {JOURNAL_TOPIC}: {reason}. {SALVAGE}"))
+    End::Failed(format!(
+        "Can't load the topic {JOURNAL_TOPIC}: {reason}. {SALVAGE}"
+    ))
 }

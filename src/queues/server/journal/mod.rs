@@ -133,12 +133,18 @@ impl Journal {
                 open.removals.answered(now, net, tag, answer)
             }
             (ApiKey::Produce, _) => {
-                let Some(writer) = &mut self.writer else { return Ok(()) };
+                let Some(writer) = &mut self.writer else {
+                    return Ok(());
+                };
                 writer.answered(now, net, tag, answer)?;
-                self.written.extend(std::iter::from_fn(|| writer.pop_written(now)));
+                self.written
+                    .extend(std::iter::from_fn(|| writer.pop_written(now)));
             }
             (ApiKey::FindCoordinator | ApiKey::InitProducerId, _) => {
-                match (self.identity.answered(now, net, tag, answer)?, &mut self.writer) {
+                match (
+                    self.identity.answered(now, net, tag, answer)?,
+                    &mut self.writer,
+                ) {
                     (Some(Reply::Epoch(producer)), Some(writer)) => writer.renew(producer),
                     (Some(Reply::Epoch(producer)), None) => {
                         self.fence = fence_value(producer);
@@ -156,9 +162,11 @@ impl Journal {
             (_, Phase::Open(open)) => {
                 let Some(queues) = queues else { return Ok(()) };
                 if open.tail.ends(tag) {
-                    open.tail.answered(now, net, answer, queues, &mut open.reports)?;
+                    open.tail
+                        .answered(now, net, answer, queues, &mut open.reports)?;
                 } else {
-                    open.paging.answered(now, net, tag, answer, queues, &mut open.reports)?;
+                    open.paging
+                        .answered(now, net, tag, answer, queues, &mut open.reports)?;
                 }
             }
         }
@@ -176,22 +184,31 @@ impl Journal {
         if let Some(refused) = writer.refused_producer() {
             self.identity.request(now, net, Some(refused));
         }
-        let Some((partition, tombstones_kept)) = self.topic.open(now, net) else { return Ok(None) };
+        let Some((partition, tombstones_kept)) = self.topic.open(now, net) else {
+            return Ok(None);
+        };
         writer.send(now, net, &partition);
         let pages = Pages::new(writer.producer().0);
         if matches!(self.phase, Phase::Fencing) {
             let fence = self.written.pop_front();
             let has_fenced = fence.is_some() || mutated(Mutation::LoadBeforeFence);
             if has_fenced || lacks_space(writer, now) {
-                let until = fence.and_then(|fence| fence.base_offset).map(|offset| offset + 1);
+                let until = fence
+                    .and_then(|fence| fence.base_offset)
+                    .map(|offset| offset + 1);
                 let load = Load::new(self.options.clone(), tombstones_kept, until, pages.clone());
                 self.phase = Phase::Loading(Box::new(load), has_fenced);
             }
         }
-        let Phase::Loading(load, has_fenced) = &mut self.phase else { return Ok(None) };
-        let Some((queues, end, reports)) = load.advance(now, net, &partition)? else { return Ok(None) };
+        let Phase::Loading(load, has_fenced) = &mut self.phase else {
+            return Ok(None);
+        };
+        let Some((queues, end, reports)) = load.advance(now, net, &partition)? else {
+            return Ok(None);
+        };
         let tail = Tail::new(self.fence.clone(), *has_fenced, end, pages.clone());
-        let (paging, removals, mut trim) = (Paging::new(pages), Removals::default(), Trim::default());
+        let (paging, removals, mut trim) =
+            (Paging::new(pages), Removals::default(), Trim::default());
         trim.schedule(now);
         // Until the fence is committed the predecessor may write, whatever the brokers answer meanwhile.
         let stall = (!*has_fenced).then_some(Stall::DiskFull);
@@ -211,7 +228,9 @@ impl Journal {
     /// Tells the queues what is committed, and whether the disk is full.
     pub fn commit(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) -> Result<(), End> {
         self.topic.watch(now, net)?;
-        let (Phase::Open(open), Some(writer)) = (&mut self.phase, &self.writer) else { return Ok(()) };
+        let (Phase::Open(open), Some(writer)) = (&mut self.phase, &self.writer) else {
+            return Ok(());
+        };
         while let Some(written) = self.written.front() {
             let mut offset = written.base_offset.unwrap_or(open.tail.end());
             if !open.tail.follows(now, offset, written.count)? {
@@ -226,7 +245,9 @@ impl Journal {
         }
         open.removals.commit(queues, &mut open.tail);
         let stall = match writer.refusal(now) {
-            Some((ErrorCode::KafkaStorageError, time)) if time >= DISK_FULL_AFTER => Some(Stall::DiskFull),
+            Some((ErrorCode::KafkaStorageError, time)) if time >= DISK_FULL_AFTER => {
+                Some(Stall::DiskFull)
+            }
             _ => (writer.waited(now) >= UNAVAILABLE_AFTER).then_some(Stall::Unavailable),
         };
         // A stall ends with a commit, not with another error.
@@ -243,19 +264,24 @@ impl Journal {
 
     /// Sends what is due in step 4.
     pub fn send(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) {
-        let (Phase::Open(open), Some(writer)) = (&mut self.phase, &mut self.writer) else { return };
+        let (Phase::Open(open), Some(writer)) = (&mut self.phase, &mut self.writer) else {
+            return;
+        };
         if let Some(refused) = writer.refused_producer() {
             self.identity.request(now, net, Some(refused));
         }
         if open.lacks_space {
-            open.removals.send(now, net, &open.partition, queues, &mut open.tail);
+            open.removals
+                .send(now, net, &open.partition, queues, &mut open.tail);
         }
         writer.fill(now, queues);
         if self.written.is_empty() && open.tail.was_checked_within(now, SILENCE_MAX) {
             writer.send(now, net, &open.partition);
         }
-        open.paging.advance(now, net, &open.partition, queues, open.tail.end());
-        open.trim.advance(now, net, &open.partition, queues, &mut open.tail);
+        open.paging
+            .advance(now, net, &open.partition, queues, open.tail.end());
+        open.trim
+            .advance(now, net, &open.partition, queues, &mut open.tail);
         open.tail.advance(now, net, &open.partition);
     }
 

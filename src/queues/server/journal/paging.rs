@@ -41,15 +41,23 @@ impl Paging {
     }
 
     /// Asks for what the queues want. They know the journal up to `end`.
-    pub fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition, queues: &Queues, end: i64) {
+    pub fn advance(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        partition: &Partition,
+        queues: &Queues,
+        end: i64,
+    ) {
         if self.retry.is_free(now)
             && let Some(from) = queues.wanted_offset()
         {
             self.wanted = from..end;
-            self.retry.sent(match std::mem::take(&mut self.is_out_of_range) {
-                true => partition.list_offset(now, net, EARLIEST),
-                false => self.pages.fetch(now, net, partition, from, FETCH_BYTES),
-            });
+            self.retry
+                .sent(match std::mem::take(&mut self.is_out_of_range) {
+                    true => partition.list_offset(now, net, EARLIEST),
+                    false => self.pages.fetch(now, net, partition, from, FETCH_BYTES),
+                });
         }
     }
 
@@ -71,8 +79,12 @@ impl Paging {
             read = self.wanted.start..listed(answer).unwrap_or(0).min(self.wanted.end);
         } else {
             match self.pages.read(net, answer, self.wanted.clone())? {
-                Page::Records { records, offsets, .. } => {
-                    for (offset, record) in records.into_iter().filter(|(_, record)| record.key != FENCE_KEY)
+                Page::Records {
+                    records, offsets, ..
+                } => {
+                    for (offset, record) in records
+                        .into_iter()
+                        .filter(|(_, record)| record.key != FENCE_KEY)
                     {
                         queues.read(offset, record);
                     }

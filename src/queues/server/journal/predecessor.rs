@@ -43,13 +43,26 @@ impl Inquiry {
             let Some(meta) = net.topic(&topic).filter(|meta| !meta.partitions.is_empty()) else {
                 return Some(Predecessor::Unknown { end: 0 });
             };
-            self.listing.sent(Partition { topic_id: meta.id, topic, index: 0 }.list_offset(now, net, LATEST));
+            self.listing.sent(
+                Partition {
+                    topic_id: meta.id,
+                    topic,
+                    index: 0,
+                }
+                .list_offset(now, net, LATEST),
+            );
         }
         None
     }
 
     /// Takes a response.
-    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<(), End> {
+    pub fn answered(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        answer: Answer,
+    ) -> Result<(), End> {
         if self.listing.ends(tag) {
             match listed(answer) {
                 Ok(end) => self.found = Some(Predecessor::Unknown { end }),
@@ -58,16 +71,26 @@ impl Inquiry {
                     End::unless_retriable(&failure, "describe")?;
                 }
             }
-        } else if let Some(Reply::IsOutsider(known)) = self.identity.answered(now, net, tag, answer)? {
+        } else if let Some(Reply::IsOutsider(known)) =
+            self.identity.answered(now, net, tag, answer)?
+        {
             self.needs_end = known.is_none();
-            self.found = known
-                .map(|is_outsider| if is_outsider { Predecessor::Outsider } else { Predecessor::Member });
+            self.found = known.map(|is_outsider| {
+                if is_outsider {
+                    Predecessor::Outsider
+                } else {
+                    Predecessor::Member
+                }
+            });
         }
         Ok(())
     }
 
     /// When `advance` is due.
     pub fn deadline(&self, now: Instant) -> Option<Instant> {
-        earliest(self.identity.retry.deadline(now), self.listing.deadline(now))
+        earliest(
+            self.identity.retry.deadline(now),
+            self.listing.deadline(now),
+        )
     }
 }

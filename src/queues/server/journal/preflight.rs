@@ -50,10 +50,23 @@ pub struct Preflight {
 
 impl Preflight {
     /// See `Sharing` for the arguments.
-    pub fn new(now: Instant, net: &mut Net, definitions: Option<String>, refuses_guest: bool) -> Self {
+    pub fn new(
+        now: Instant,
+        net: &mut Net,
+        definitions: Option<String>,
+        refuses_guest: bool,
+    ) -> Self {
         let (identity, metadata, topics) = Default::default();
         let (step, topic) = (Step::TransactionalId, Topic::new(now, net));
-        Self { definitions, refuses_guest, step, identity, topic, metadata, topics }
+        Self {
+            definitions,
+            refuses_guest,
+            step,
+            identity,
+            topic,
+            metadata,
+            topics,
+        }
     }
 
     /// Sends what is due. True when all checks have passed.
@@ -63,9 +76,13 @@ impl Preflight {
             self.identity.probe(now, net);
             return Ok(false);
         }
-        let Some((partition, _)) = self.topic.open(now, net) else { return Ok(false) };
+        let Some((partition, _)) = self.topic.open(now, net) else {
+            return Ok(false);
+        };
         if let Step::Load(load) = &mut self.step {
-            let Some((queues, ..)) = load.advance(now, net, &partition)? else { return Ok(false) };
+            let Some((queues, ..)) = load.advance(now, net, &partition)? else {
+                return Ok(false);
+            };
             return self.rehearse(now, queues).map(|()| true);
         }
         if self.metadata.is_free(now) {
@@ -75,13 +92,20 @@ impl Preflight {
                 .with_topics(is_own.then(|| vec![own]))
                 .with_allow_auto_topic_creation(false)
                 .with_include_topic_authorized_operations(is_own);
-            self.metadata.sent(Some(net.send_to_any(now, body.into(), 12, REQUEST_TIMEOUT)));
+            self.metadata
+                .sent(Some(net.send_to_any(now, body.into(), 12, REQUEST_TIMEOUT)));
         }
         Ok(false)
     }
 
     /// Takes a response.
-    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<(), End> {
+    pub fn answered(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        answer: Answer,
+    ) -> Result<(), End> {
         if self.metadata.ends(tag) {
             let is_read = match answer {
                 Ok(Response::Metadata(body)) => self.read(body)?,
@@ -116,12 +140,22 @@ impl Preflight {
                 return Ok(true);
             }
         } else {
-            let listed = body.topics.iter().filter(|topic| topic.error_code == 0 && !topic.is_internal);
-            let names =
-                listed.filter_map(|topic| topic.name.as_ref()).filter(|name| name.as_str() != JOURNAL_TOPIC);
+            let listed = body
+                .topics
+                .iter()
+                .filter(|topic| topic.error_code == 0 && !topic.is_internal);
+            let names = listed
+                .filter_map(|topic| topic.name.as_ref())
+                .filter(|name| name.as_str() != JOURNAL_TOPIC);
             self.topics = names.map(|name| (name.as_str().into(), 0)).collect();
         }
-        let (options, pages) = (Options { seed: 0, cache_bytes: 0 }, Pages::new(ProducerId(-1)));
+        let (options, pages) = (
+            Options {
+                seed: 0,
+                cache_bytes: 0,
+            },
+            Pages::new(ProducerId(-1)),
+        );
         self.step = Step::Load(Box::new(Load::following(options, pages)));
         Ok(true)
     }
@@ -129,12 +163,18 @@ impl Preflight {
     fn rehearse(&mut self, now: Instant, mut queues: Queues) -> Result<(), End> {
         if let Some(body) = self.definitions.take() {
             queues.set_topics(std::mem::take(&mut self.topics));
-            let request =
-                Request { method: "POST".into(), path: "/api/definitions".into(), body, login: None };
+            let request = Request {
+                method: "POST".into(),
+                path: "/api/definitions".into(),
+                body,
+                login: None,
+            };
             let mut management = Management::default();
             management.request(now, ConnectionId(2), request, &mut queues);
             // A refusal comes at once. A success would wait for its commit.
-            if let Some((_, response)) = management.pop_response().filter(|(_, it)| it.status >= 300) {
+            if let Some((_, response)) =
+                management.pop_response().filter(|(_, it)| it.status >= 300)
+            {
                 return Err(End::Failed(format!("definitions: {}", response.body)));
             }
         }
@@ -151,7 +191,9 @@ impl Preflight {
 
     /// Why the checks do not end.
     pub fn obstacle(&self, now: Instant) -> Option<String> {
-        self.identity.obstacle(now).filter(|_| matches!(self.step, Step::TransactionalId))
+        self.identity
+            .obstacle(now)
+            .filter(|_| matches!(self.step, Step::TransactionalId))
     }
 
     /// When `advance` is due.
@@ -168,8 +210,12 @@ impl Preflight {
 
 /// The response itself proves Describe. A broker that does not list it does not report operations.
 fn check_permissions(allowed: i32) -> Result<(), End> {
-    let missing = NEEDED.iter().find(|(bit, ..)| allowed & DESCRIBE != 0 && allowed & bit == 0);
-    let Some((_, operation, action)) = missing else { return Ok(()) };
+    let missing = NEEDED
+        .iter()
+        .find(|(bit, ..)| allowed & DESCRIBE != 0 && allowed & bit == 0);
+    let Some((_, operation, action)) = missing else {
+        return Ok(());
+    };
     let failure = Failure::Code(ErrorCode::TopicAuthorizationFailed);
     Err(End::Failed(format!(
         "Can't {action} the topic {JOURNAL_TOPIC}: {failure}. The user needs the permission {operation} on the topic {JOURNAL_TOPIC}."

@@ -30,7 +30,9 @@ pub type Producer = (ProducerId, ProducerEpoch);
 
 /// The value of the fence of the server that has begun as this producer.
 pub fn fence_value((id, epoch): Producer) -> Bytes {
-    [&[0][..], &id.0.to_be_bytes(), &epoch.0.to_be_bytes()].concat().into()
+    [&[0][..], &id.0.to_be_bytes(), &epoch.0.to_be_bytes()]
+        .concat()
+        .into()
 }
 
 /// What a Fetch of the journal has brought.
@@ -87,7 +89,10 @@ impl Search {
 
 impl Pages {
     pub fn new(producer: ProducerId) -> Self {
-        Self { producer, search: None }
+        Self {
+            producer,
+            search: None,
+        }
     }
 
     /// Asks for the records from this offset on.
@@ -100,7 +105,9 @@ impl Pages {
         bytes_max: i32,
     ) -> Option<Tag> {
         self.search.take_if(|search| search.from != from);
-        let (offset, bytes_max) = self.search.map_or((from, bytes_max), |search| (search.probe(), 1));
+        let (offset, bytes_max) = self
+            .search
+            .map_or((from, bytes_max), |search| (search.probe(), 1));
         partition.fetch(now, net, offset, bytes_max)
     }
 
@@ -114,17 +121,24 @@ impl Pages {
             }
             (Ok(fetched), None) => return Ok(self.decode(&fetched, &wanted)),
             (Err(Failure::Code(ErrorCode::OffsetOutOfRange)), None) => return Ok(Page::OutOfRange),
-            (Ok(_) | Err(Failure::Code(ErrorCode::OffsetOutOfRange)), Some(search)) => {
-                Search { readable: offset, ..search }
-            }
+            (Ok(_) | Err(Failure::Code(ErrorCode::OffsetOutOfRange)), Some(search)) => Search {
+                readable: offset,
+                ..search
+            },
             (Err(Failure::Code(ErrorCode::CorruptMessage)), _) if !lacks_replicas(net) => {
                 let readable = search.map_or(wanted.end, |search| search.readable);
                 if told_end > offset {
                     return Ok(Page::Damaged(wanted.start..told_end.min(readable)));
                 }
-                Search { from: wanted.start, damaged: offset, readable }
+                Search {
+                    from: wanted.start,
+                    damaged: offset,
+                    readable,
+                }
             }
-            (Err(failure), _) => return End::unless_retriable(&failure, "read").map(|()| Page::Failed),
+            (Err(failure), _) => {
+                return End::unless_retriable(&failure, "read").map(|()| Page::Failed);
+            }
         };
         if search.damaged + 1 >= search.readable {
             return Ok(Page::Damaged(search.from..search.readable));
@@ -134,12 +148,17 @@ impl Pages {
     }
 
     fn decode(&self, fetched: &Fetched, wanted: &Range<i64>) -> Page {
-        let (mut records, mut foreign, mut has_ordered) = (Vec::new(), Vec::<Range<i64>>::new(), false);
+        let (mut records, mut foreign, mut has_ordered) =
+            (Vec::new(), Vec::<Range<i64>>::new(), false);
         let (mut removals, mut markers) = (Vec::new(), Vec::new());
         let mut offsets = wanted.start..fetched.next.min(wanted.end);
-        for (header, batch) in fetched.batches.iter().filter(|(header, _)| header.base_offset.0 < wanted.end)
+        for (header, batch) in fetched
+            .batches
+            .iter()
+            .filter(|(header, _)| header.base_offset.0 < wanted.end)
         {
-            let own = header.base_offset.0.max(wanted.start)..header.next_offset().0.min(wanted.end);
+            let own =
+                header.base_offset.0.max(wanted.start)..header.next_offset().0.min(wanted.end);
             let is_ours = header.producer_id == Some(self.producer);
             let Ok(decoded) = decode_records(batch) else {
                 if own.is_empty() {
@@ -151,9 +170,17 @@ impl Pages {
                 offsets.end = own.start;
                 break;
             };
-            for one in decoded.into_iter().filter(|one| own.contains(&one.offset.0)) {
-                let (offset, record) =
-                    (one.offset.0, Record { key: one.key.unwrap_or_default(), value: one.value });
+            for one in decoded
+                .into_iter()
+                .filter(|one| own.contains(&one.offset.0))
+            {
+                let (offset, record) = (
+                    one.offset.0,
+                    Record {
+                        key: one.key.unwrap_or_default(),
+                        value: one.value,
+                    },
+                );
                 if Marker::source_in(&record.key).is_some() {
                     markers.push((record.key, record.value.is_some()));
                 } else if is_ours || is_fence(&record) || !record.is_foreign() {
@@ -163,7 +190,9 @@ impl Pages {
                     }
                     records.push((offset, record));
                 } else {
-                    let from = foreign.pop_if(|last| last.end == offset).map_or(offset, |last| last.start);
+                    let from = foreign
+                        .pop_if(|last| last.end == offset)
+                        .map_or(offset, |last| last.start);
                     foreign.push(from..offset + 1);
                 }
             }
@@ -181,12 +210,18 @@ impl Pages {
 }
 
 fn is_fence(record: &Record) -> bool {
-    record.key == FENCE_KEY && record.value.as_ref().is_some_and(|value| value.len() >= 11 && value[0] < b' ')
+    record.key == FENCE_KEY
+        && record
+            .value
+            .as_ref()
+            .is_some_and(|value| value.len() >= 11 && value[0] < b' ')
 }
 
 /// Where the brokers of tabmq 0.4 say that damage ends; -1 if they don't.
 fn damage_end(answer: &Answer) -> i64 {
-    let Ok(Response::Fetch(body)) = answer else { return -1 };
+    let Ok(Response::Fetch(body)) = answer else {
+        return -1;
+    };
     body.responses
         .iter()
         .flat_map(|topic| &topic.partitions)
@@ -196,6 +231,8 @@ fn damage_end(answer: &Answer) -> i64 {
 
 /// True while the leader is alone, and waits for replicas that may have what it can't read.
 fn lacks_replicas(net: &Net) -> bool {
-    let partition = net.topic(&JOURNAL_TOPIC.into()).and_then(|topic| topic.partitions.get(&0));
+    let partition = net
+        .topic(&JOURNAL_TOPIC.into())
+        .and_then(|topic| topic.partitions.get(&0));
     partition.is_some_and(|it| it.replicas.len() > 2 && it.isr.len() < 2)
 }

@@ -37,7 +37,8 @@ impl Removals {
         queues: &mut Queues,
         tail: &mut Tail,
     ) {
-        let is_free = self.written_at.is_none() && self.retry.is_free(now) && self.not_before <= now;
+        let is_free =
+            self.written_at.is_none() && self.retry.is_free(now) && self.not_before <= now;
         if is_free
             && queues.has_removals()
             && tail.was_checked_within(now, CHECK_AGE_MAX)
@@ -45,10 +46,25 @@ impl Removals {
         {
             let mut batch = BatchBuilder::new(BatchOptions::default());
             for record in queues.next_removals() {
-                batch.push(net.skew().date(now).as_timestamp(), Some(&record.key), None, &[]);
+                batch.push(
+                    net.skew().date(now).as_timestamp(),
+                    Some(&record.key),
+                    None,
+                    &[],
+                );
             }
-            self.not_before = if batch.record_count() < FEW { now + PAUSE } else { now };
-            self.retry.sent(Some(partition.produce(now, net, leader, batch.build_uncompressed(), -1)));
+            self.not_before = if batch.record_count() < FEW {
+                now + PAUSE
+            } else {
+                now
+            };
+            self.retry.sent(Some(partition.produce(
+                now,
+                net,
+                leader,
+                batch.build_uncompressed(),
+                -1,
+            )));
         }
     }
 
@@ -67,13 +83,20 @@ impl Removals {
 
     /// Tells the queues of a batch that is stored.
     pub fn commit(&mut self, queues: &mut Queues, tail: &mut Tail) {
-        if self.written_at.take_if(|offset| tail.is_own_before(*offset)).is_some() {
+        if self
+            .written_at
+            .take_if(|offset| tail.is_own_before(*offset))
+            .is_some()
+        {
             queues.removals_stored();
         }
     }
 
     /// When `send` is due.
     pub fn deadline(&self, now: Instant) -> Option<Instant> {
-        earliest(self.retry.deadline(now), Some(self.not_before).filter(|at| *at > now))
+        earliest(
+            self.retry.deadline(now),
+            Some(self.not_before).filter(|at| *at > now),
+        )
     }
 }

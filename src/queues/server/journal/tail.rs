@@ -106,7 +106,10 @@ impl Tail {
         self.was_checked_within(now, CHECK_INTERVAL);
         if std::mem::take(&mut self.is_wanted) && self.retry.is_free(now) {
             self.asked = (self.checked_to, now);
-            self.retry.sent(self.pages.fetch(now, net, partition, self.checked_to, FETCH_BYTES));
+            self.retry.sent(
+                self.pages
+                    .fetch(now, net, partition, self.checked_to, FETCH_BYTES),
+            );
         }
     }
 
@@ -129,7 +132,15 @@ impl Tail {
             // A successor's fence may have been there. A new server reports the damage.
             Page::Damaged(_) => return Err(End::Fenced),
             Page::Searching => self.is_wanted = true,
-            Page::Records { records, foreign, has_ordered, removals, offsets, high_watermark, .. } => {
+            Page::Records {
+                records,
+                foreign,
+                has_ordered,
+                removals,
+                offsets,
+                high_watermark,
+                ..
+            } => {
                 let mut fences = records.iter().filter(|(_, record)| record.key == FENCE_KEY);
                 if fences.any(|(_, fence)| fence.value.as_ref() != Some(&self.fence))
                     || has_ordered && !self.has_fenced
@@ -137,12 +148,16 @@ impl Tail {
                     return Err(End::Fenced);
                 }
                 queues.removals_found(&removals);
-                foreign.into_iter().for_each(|offsets| reports.foreign(offsets));
+                foreign
+                    .into_iter()
+                    .for_each(|offsets| reports.foreign(offsets));
                 self.checked_to = self.checked_to.max(offsets.end);
                 if offsets.end >= high_watermark {
                     self.proven_at = Some(asked_at);
                     // On a slow link the time of the response counts, but not across a pause of this process.
-                    self.checked_at = self.checked_at.max(Some(now.min(asked_at + 2 * CHECK_INTERVAL)));
+                    self.checked_at = self
+                        .checked_at
+                        .max(Some(now.min(asked_at + 2 * CHECK_INTERVAL)));
                 } else if offsets.is_empty() {
                     self.retry.failed(now, net);
                 }
@@ -156,7 +171,10 @@ impl Tail {
 
     /// When `advance` is due.
     pub fn deadline(&self, now: Instant) -> Option<Instant> {
-        let check = self.checked_at.map(|at| at + CHECK_INTERVAL).filter(|at| *at > now);
+        let check = self
+            .checked_at
+            .map(|at| at + CHECK_INTERVAL)
+            .filter(|at| *at > now);
         earliest(check, self.retry.deadline(now))
     }
 }

@@ -61,7 +61,9 @@ impl Topic {
 
     /// Looks at new metadata.
     pub fn watch(&mut self, now: Instant, net: &mut Net) -> Result<(), End> {
-        if std::mem::replace(&mut self.metadata_version, net.metadata_version()) == self.metadata_version {
+        if std::mem::replace(&mut self.metadata_version, net.metadata_version())
+            == self.metadata_version
+        {
             return Ok(());
         }
         match net.topic(&self.name).map(|topic| (topic.error, topic.id)) {
@@ -82,7 +84,14 @@ impl Topic {
     /// The partition, and how long compaction keeps its tombstones. Until both are known, sends what is due.
     pub fn open(&mut self, now: Instant, net: &mut Net) -> Option<(Partition, Duration)> {
         if let (Some(topic_id), Some(kept)) = (self.id, self.tombstones_kept) {
-            return Some((Partition { topic: self.name.clone(), topic_id, index: 0 }, kept));
+            return Some((
+                Partition {
+                    topic: self.name.clone(),
+                    topic_id,
+                    index: 0,
+                },
+                kept,
+            ));
         }
         if self.retry.is_free(now) && self.id.is_some() {
             let resource = DescribeConfigsResource {
@@ -91,9 +100,15 @@ impl Topic {
                 configuration_keys: None,
             };
             let body = DescribeConfigsRequest::default().with_resources(vec![resource]);
-            self.retry.sent(Some(net.send_to_any(now, body.into(), 4, REQUEST_TIMEOUT)));
+            self.retry
+                .sent(Some(net.send_to_any(now, body.into(), 4, REQUEST_TIMEOUT)));
         } else if self.retry.is_free(now) && self.is_created {
-            self.retry.sent(Some(net.send_to_any(now, lookup(JOURNAL_TOPIC), 12, REQUEST_TIMEOUT)));
+            self.retry.sent(Some(net.send_to_any(
+                now,
+                lookup(JOURNAL_TOPIC),
+                12,
+                REQUEST_TIMEOUT,
+            )));
         } else if self.retry.is_free(now) && self.unknown_since.is_some() {
             self.retry.sent(Some(self.creation.send(now, net)));
         }
@@ -101,7 +116,13 @@ impl Topic {
     }
 
     /// Takes a response.
-    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<(), End> {
+    pub fn answered(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        answer: Answer,
+    ) -> Result<(), End> {
         if !self.retry.ends(tag) {
             return Ok(());
         }
@@ -127,7 +148,9 @@ impl Topic {
                 Ok(Progress::Continues) => return Ok(()),
                 Ok(progress) => {
                     if let Progress::Created(warnings) = progress {
-                        warnings.into_iter().for_each(|text| self.warnings.add(text));
+                        warnings
+                            .into_iter()
+                            .for_each(|text| self.warnings.add(text));
                     }
                     self.unknown_since = None;
                     self.is_created = true;
@@ -142,8 +165,15 @@ impl Topic {
 
     /// Somebody else may have created the topic, and a policy may have left it with the cluster's defaults.
     fn check(&mut self, net: &Net, configs: &[(String, String)]) -> Result<(), End> {
-        let config = |name: &str| configs.iter().find(|(own, _)| own == name).map(|(_, value)| value.clone());
-        let partitions = net.topic(&self.name).map_or(1, |topic| topic.partitions.len());
+        let config = |name: &str| {
+            configs
+                .iter()
+                .find(|(own, _)| own == name)
+                .map(|(_, value)| value.clone())
+        };
+        let partitions = net
+            .topic(&self.name)
+            .map_or(1, |topic| topic.partitions.len());
         for text in check_topic(partitions, config).map_err(End::Failed)? {
             self.warnings.add(text);
         }
@@ -154,8 +184,14 @@ impl Topic {
 }
 
 fn configs(answer: Answer) -> Result<Vec<(String, String)>, Failure> {
-    let Response::DescribeConfigs(body) = answer? else { return Err(Failure::incomplete()) };
-    let result = body.results.into_iter().next().ok_or_else(Failure::incomplete)?;
+    let Response::DescribeConfigs(body) = answer? else {
+        return Err(Failure::incomplete());
+    };
+    let result = body
+        .results
+        .into_iter()
+        .next()
+        .ok_or_else(Failure::incomplete)?;
     Failure::check(result.error_code)?;
     Ok(result
         .configs

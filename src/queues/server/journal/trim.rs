@@ -51,8 +51,10 @@ impl Trim {
         if self.asked.is_some() || self.due_at.is_none_or(|at| at > now) {
             return;
         }
-        let offset =
-            queues.trim_offset().saturating_add(mutated(Mutation::TrimLiveRecord).into()).min(tail.end());
+        let offset = queues
+            .trim_offset()
+            .saturating_add(mutated(Mutation::TrimLiveRecord).into())
+            .min(tail.end());
         if offset <= self.done {
             self.due_at = None;
         } else if tail.was_checked_within(now, CHECK_AGE_MAX)
@@ -64,13 +66,17 @@ impl Trim {
 
     /// Takes a response. No failure ends the server: compaction frees space too.
     pub fn answered(&mut self, now: Instant, tag: Tag, answer: Answer) {
-        let Some((_, offset)) = self.asked.take_if(|(own, _)| *own == tag) else { return };
+        let Some((_, offset)) = self.asked.take_if(|(own, _)| *own == tag) else {
+            return;
+        };
         match deleted(answer) {
             Ok(()) => self.done = offset,
             Err(failure) if failure.is_retriable() => self.schedule(now),
             Err(Failure::Code(ErrorCode::OffsetOutOfRange)) => {}
             // A topic without the policy `delete` is meant to be compacted only.
-            Err(Failure::Code(ErrorCode::PolicyViolation)) => self.due_at = Some(now + REFUSED_INTERVAL),
+            Err(Failure::Code(ErrorCode::PolicyViolation)) => {
+                self.due_at = Some(now + REFUSED_INTERVAL)
+            }
             Err(failure) => {
                 self.due_at = Some(now + REFUSED_INTERVAL);
                 self.warnings.add(format!(

@@ -113,7 +113,9 @@ impl Writer {
 
     /// Adds a batch with only a fence.
     pub fn fence(&mut self, now: Instant, date: Instant, value: &[u8]) {
-        self.open.0.push(date.as_timestamp(), Some(FENCE_KEY), Some(value), &[]);
+        self.open
+            .0
+            .push(date.as_timestamp(), Some(FENCE_KEY), Some(value), &[]);
         self.seal(now);
     }
 
@@ -125,7 +127,12 @@ impl Writer {
     /// Takes the records of the queues while there is room. The rest stay there, and grow into larger batches.
     pub fn fill(&mut self, now: Instant, queues: &mut Queues) {
         while self.batches.len() < self.window(now)
-            && self.batches.iter().map(|batch| batch.bytes.len()).sum::<usize>() < IN_FLIGHT_BYTES
+            && self
+                .batches
+                .iter()
+                .map(|batch| batch.bytes.len())
+                .sum::<usize>()
+                < IN_FLIGHT_BYTES
         {
             while self.open.0.size_in_bytes() < FULL_BYTES
                 && (self.open.0.is_empty() || !mutated(Mutation::DeadLetterInTwoBatches))
@@ -133,16 +140,21 @@ impl Writer {
             {
                 let timestamp = queues.date().as_timestamp();
                 for record in &records {
-                    self.open.0.push(timestamp, Some(&record.key), record.value.as_deref(), &[]);
+                    self.open
+                        .0
+                        .push(timestamp, Some(&record.key), record.value.as_deref(), &[]);
                 }
                 self.open.1.push(records.len());
-                let lingers =
-                    self.open.0.size_in_bytes() < FULL_BYTES && records.iter().all(|one| one.value.is_none());
-                self.open_until =
-                    earliest(self.open_until, Some(if lingers { now + TOMBSTONE_LINGER } else { now }));
+                let lingers = self.open.0.size_in_bytes() < FULL_BYTES
+                    && records.iter().all(|one| one.value.is_none());
+                self.open_until = earliest(
+                    self.open_until,
+                    Some(if lingers { now + TOMBSTONE_LINGER } else { now }),
+                );
             }
             self.is_hurried &= !self.open.0.is_empty();
-            let is_awaited = self.is_hurried || self.batches.is_empty() && queues.has_waiting_outputs();
+            let is_awaited =
+                self.is_hurried || self.batches.is_empty() && queues.has_waiting_outputs();
             if self.open.0.is_empty() || !is_awaited && self.open_until.is_some_and(|at| at > now) {
                 return;
             }
@@ -151,7 +163,11 @@ impl Writer {
     }
 
     fn window(&self, now: Instant) -> usize {
-        if now < self.pipelines_until { IN_FLIGHT_MAX } else { 1 }
+        if now < self.pipelines_until {
+            IN_FLIGHT_MAX
+        } else {
+            1
+        }
     }
 
     fn seal(&mut self, now: Instant) {
@@ -163,7 +179,11 @@ impl Writer {
         if self.batches.is_empty() {
             self.waiting_since = now;
         }
-        let written = Written { base_offset: None, count, parts };
+        let written = Written {
+            base_offset: None,
+            count,
+            parts,
+        };
         self.batches.push_back(Batch {
             bytes: builder.build_uncompressed(),
             written,
@@ -181,7 +201,9 @@ impl Writer {
             self.leader_check_at = now + LEADER_CHECK;
             net.refresh(now);
         }
-        let Some(term) = partition.term(now, net) else { return };
+        let Some(term) = partition.term(now, net) else {
+            return;
+        };
         if self.term.replace(term) != Some(term) {
             // A new leader gets the batches at once.
             self.give_up_requests(now);
@@ -190,8 +212,20 @@ impl Writer {
         if self.retry_at > now {
             return;
         }
-        let (window, acks) = (self.window(now), if mutated(Mutation::JournalAcksOne) { 1 } else { -1 });
-        for batch in self.batches.iter_mut().take(window).filter(|batch| batch.tag.is_none()) {
+        let (window, acks) = (
+            self.window(now),
+            if mutated(Mutation::JournalAcksOne) {
+                1
+            } else {
+                -1
+            },
+        );
+        for batch in self
+            .batches
+            .iter_mut()
+            .take(window)
+            .filter(|batch| batch.tag.is_none())
+        {
             batch.tag = Some(partition.produce(now, net, term.0, batch.bytes.clone(), acks));
         }
     }
@@ -204,9 +238,17 @@ impl Writer {
     }
 
     /// Takes the response to a Produce.
-    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<(), End> {
+    pub fn answered(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        answer: Answer,
+    ) -> Result<(), End> {
         let mut batches = self.batches.iter_mut().enumerate();
-        let Some((at, batch)) = batches.find(|(_, batch)| batch.tag == Some(tag)) else { return Ok(()) };
+        let Some((at, batch)) = batches.find(|(_, batch)| batch.tag == Some(tag)) else {
+            return Ok(());
+        };
         match produced(answer) {
             Ok(offset) => (batch.is_committed, batch.written.base_offset) = (true, Some(offset)),
             Err(
@@ -232,7 +274,9 @@ impl Writer {
         use ErrorCode::*;
         match *failure {
             Failure::Code(InvalidProducerEpoch | ProducerFenced) => return Err(End::Fenced),
-            Failure::Code(OutOfOrderSequenceNumber | DuplicateSequenceNumber | UnknownProducerId) => {
+            Failure::Code(
+                OutOfOrderSequenceNumber | DuplicateSequenceNumber | UnknownProducerId,
+            ) => {
                 self.needs_epoch = true;
                 return Ok(());
             }
@@ -252,7 +296,9 @@ impl Writer {
     fn redate(&mut self, date: Instant) {
         self.redatings += 1;
         for batch in &mut self.batches {
-            let Ok(header) = BatchHeader::parse(&batch.bytes) else { continue };
+            let Ok(header) = BatchHeader::parse(&batch.bytes) else {
+                continue;
+            };
             let mut bytes = batch.bytes.to_vec();
             move_timestamps(&mut bytes, &header, date.as_timestamp());
             batch.bytes = bytes.into();
@@ -282,7 +328,11 @@ impl Writer {
         (self.producer, self.next_sequence, self.needs_epoch) = (producer, 0, false);
         for batch in &mut self.batches {
             let mut bytes = batch.bytes.to_vec();
-            set_producer(&mut bytes, (producer.0, producer.1, self.next_sequence), false);
+            set_producer(
+                &mut bytes,
+                (producer.0, producer.1, self.next_sequence),
+                false,
+            );
             batch.bytes = bytes.into();
             self.next_sequence = sequence_after(self.next_sequence, batch.written.count);
         }
@@ -295,7 +345,11 @@ impl Writer {
 
     /// For how long the oldest batch has waited.
     pub fn waited(&self, now: Instant) -> Duration {
-        if self.batches.is_empty() { Duration::ZERO } else { now.since(self.waiting_since) }
+        if self.batches.is_empty() {
+            Duration::ZERO
+        } else {
+            now.since(self.waiting_since)
+        }
     }
 
     /// The error with which brokers refuse the oldest batch, and for how long they have done so.
@@ -313,6 +367,11 @@ impl Writer {
     pub fn deadline(&self, now: Instant) -> Option<Instant> {
         let check = self.leader_check_at.max(self.waiting_since + LEADER_CHECK);
         let waits = (!self.batches.is_empty()).then_some([self.retry_at, check]);
-        waits.into_iter().flatten().chain(self.open_until).filter(|at| *at > now).min()
+        waits
+            .into_iter()
+            .flatten()
+            .chain(self.open_until)
+            .filter(|at| *at > now)
+            .min()
     }
 }

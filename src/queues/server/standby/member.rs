@@ -94,7 +94,11 @@ pub struct Member {
 impl Member {
     /// It looks for the coordinator, but does not join yet.
     pub fn new(now: Instant, bootstrap: Vec<Address>, session_timeout: Duration) -> Self {
-        let mut net = Net::new(GROUP.to_owned(), bootstrap, request_timeout(session_timeout));
+        let mut net = Net::new(
+            GROUP.to_owned(),
+            bootstrap,
+            request_timeout(session_timeout),
+        );
         net.refresh(now);
         let steps = SESSION_TIMEOUTS.map(Duration::from_secs).into_iter();
         let shorter = steps.clone().filter(|step| *step < session_timeout);
@@ -107,7 +111,9 @@ impl Member {
             coordinator: None,
             finding: Retry::default(),
             session_timeout,
-            other_timeouts: shorter.chain(steps.rev().filter(|step| *step > session_timeout)).collect(),
+            other_timeouts: shorter
+                .chain(steps.rev().filter(|step| *step > session_timeout))
+                .collect(),
             phase: Phase::Out,
             id: StrBytes::default(),
             generation: -1,
@@ -132,7 +138,11 @@ impl Member {
 
     /// Begins to leave.
     pub fn leave(&mut self) {
-        self.phase = if self.id.is_empty() { Phase::Out } else { Phase::Leaving(None) };
+        self.phase = if self.id.is_empty() {
+            Phase::Out
+        } else {
+            Phase::Leaving(None)
+        };
     }
 
     /// True before `join`, and when it has left.
@@ -220,7 +230,9 @@ impl Member {
             brokers.push(Owner::Group, output);
         }
         // The next JoinGroup must not wait behind one whose connection has broken without a word.
-        let Some(failed) = self.failed.take() else { return };
+        let Some(failed) = self.failed.take() else {
+            return;
+        };
         self.connections.retain(|conn, address| {
             if *address == failed {
                 self.net.closed(now, *conn);
@@ -235,7 +247,8 @@ impl Member {
         if self.coordinator.is_none() {
             if self.finding.is_free(now) && self.join_at <= now {
                 let body = FindCoordinatorRequest::default().with_key(GROUP.into());
-                self.finding.sent(Some(self.net.send_to_any(now, body.into(), 3, timeout)));
+                self.finding
+                    .sent(Some(self.net.send_to_any(now, body.into(), 3, timeout)));
             }
             return;
         }
@@ -243,7 +256,9 @@ impl Member {
             Phase::Out | Phase::Leaving(Some(_)) => return,
             Phase::Leaving(None) => {
                 let members = vec![MemberIdentity::default().with_member_id(self.id.clone())];
-                let body = LeaveGroupRequest::default().with_group_id(group_id()).with_members(members);
+                let body = LeaveGroupRequest::default()
+                    .with_group_id(group_id())
+                    .with_members(members);
                 self.phase = Phase::Leaving(self.ask(now, Lane::Group, body.into(), timeout));
                 return;
             }
@@ -259,7 +274,11 @@ impl Member {
                 .with_member_id(self.id.clone());
             let generation = matches!(self.phase, Phase::Stable(_)).then_some(self.generation);
             let tag = self.ask(now, Lane::Group, body.into(), timeout);
-            self.heartbeat = tag.map(|tag| Heartbeat { tag, sent_at: now, generation });
+            self.heartbeat = tag.map(|tag| Heartbeat {
+                tag,
+                sent_at: now,
+                generation,
+            });
             let interval = HEARTBEAT_INTERVAL_MAX.min(self.session_timeout / 6);
             self.heartbeat_at = now + if self.is_known { interval } else { RETRY };
         }
@@ -268,14 +287,25 @@ impl Member {
     fn ask(&mut self, now: Instant, lane: Lane, body: Request, timeout: Duration) -> Option<Tag> {
         let (coordinator, _) = self.coordinator.as_ref()?;
         // Each of the four APIs has at least this version since Kafka 2.4.
-        let version = if body.key() == ApiKey::JoinGroup { 6 } else { 4 };
-        Some(self.net.send(now, *coordinator, lane, body, version, timeout))
+        let version = if body.key() == ApiKey::JoinGroup {
+            6
+        } else {
+            4
+        };
+        Some(
+            self.net
+                .send(now, *coordinator, lane, body, version, timeout),
+        )
     }
 
     fn send_join(&mut self, now: Instant) {
-        let in_contact = self.in_contact_since(now).map_or(Duration::ZERO, |since| now.since(since));
-        let protocol =
-            JoinGroupRequestProtocol { name: PROTOCOL.into(), metadata: self.status.encode(in_contact) };
+        let in_contact = self
+            .in_contact_since(now)
+            .map_or(Duration::ZERO, |since| now.since(since));
+        let protocol = JoinGroupRequestProtocol {
+            name: PROTOCOL.into(),
+            metadata: self.status.encode(in_contact),
+        };
         let session_ms = self.session_timeout.as_millis() as i32;
         let body = JoinGroupRequest::default()
             .with_group_id(group_id())
@@ -296,7 +326,8 @@ impl Member {
 
     fn answered(&mut self, now: Instant, tag: Tag, answer: Answer) {
         let result = if self.finding.ends(tag) {
-            self.found(answer).inspect_err(|_| self.finding.failed(now, &mut self.net))
+            self.found(answer)
+                .inspect_err(|_| self.finding.failed(now, &mut self.net))
         } else if let Some(heartbeat) = self.heartbeat.take_if(|heartbeat| heartbeat.tag == tag) {
             self.heartbeat_answered(now, heartbeat, answer)
         } else if self.phase == Phase::Leaving(Some(tag)) {
@@ -314,17 +345,25 @@ impl Member {
     }
 
     fn found(&mut self, answer: Answer) -> Result<(), Failure> {
-        let Response::FindCoordinator(body) = answer? else { return Err(Failure::incomplete()) };
+        let Response::FindCoordinator(body) = answer? else {
+            return Err(Failure::incomplete());
+        };
         Failure::check(body.error_code)?;
-        let (id, address) = (BrokerId(body.node_id.0), (body.host.to_string(), body.port as u16));
+        let (id, address) = (
+            BrokerId(body.node_id.0),
+            (body.host.to_string(), body.port as u16),
+        );
         self.net.learn_broker(id, address.0.clone(), address.1);
         self.coordinator = Some((id, address));
         Ok(())
     }
 
     fn left(&mut self, answer: Answer) -> Result<(), Failure> {
-        let Response::LeaveGroup(body) = answer? else { return Err(Failure::incomplete()) };
-        Failure::check(body.error_code).or_else(|it| if it.is_retriable() { Err(it) } else { Ok(()) })?;
+        let Response::LeaveGroup(body) = answer? else {
+            return Err(Failure::incomplete());
+        };
+        Failure::check(body.error_code)
+            .or_else(|it| if it.is_retriable() { Err(it) } else { Ok(()) })?;
         self.phase = Phase::Out;
         Ok(())
     }
@@ -335,7 +374,9 @@ impl Member {
         heartbeat: Heartbeat,
         answer: Answer,
     ) -> Result<(), Failure> {
-        let Response::Heartbeat(body) = answer? else { return Err(Failure::incomplete()) };
+        let Response::Heartbeat(body) = answer? else {
+            return Err(Failure::incomplete());
+        };
         let is_current =
             matches!(self.phase, Phase::Stable(_)) && heartbeat.generation == Some(self.generation);
         match ErrorCode::try_from_code(body.error_code) {
@@ -363,8 +404,12 @@ impl Member {
         };
         match (ErrorCode::try_from_code(code), response) {
             (None, Response::JoinGroup(body)) => self.send_sync(now, body),
-            (None, Response::SyncGroup(body)) => self.phase = Phase::Stable(Role::decode(&body.assignment)),
-            (Some(ErrorCode::MemberIdRequired), Response::JoinGroup(body)) => self.id = body.member_id,
+            (None, Response::SyncGroup(body)) => {
+                self.phase = Phase::Stable(Role::decode(&body.assignment))
+            }
+            (Some(ErrorCode::MemberIdRequired), Response::JoinGroup(body)) => {
+                self.id = body.member_id
+            }
             (Some(ErrorCode::UnknownMemberId), _) => self.forget_id(),
             (Some(ErrorCode::RebalanceInProgress | ErrorCode::IllegalGeneration), _) => {
                 self.join_at = now + RETRY
@@ -381,10 +426,20 @@ impl Member {
     fn send_sync(&mut self, now: Instant, joined: JoinGroupResponse) {
         (self.id, self.generation, self.is_known) = (joined.member_id, joined.generation_id, true);
         // Only the leader gets the members.
-        let metadata: Vec<&[u8]> = joined.members.iter().map(|member| &member.metadata[..]).collect();
-        let assignments = joined.members.iter().zip(assign(&metadata)).map(|(member, assignment)| {
-            SyncGroupRequestAssignment { member_id: member.member_id.clone(), assignment }
-        });
+        let metadata: Vec<&[u8]> = joined
+            .members
+            .iter()
+            .map(|member| &member.metadata[..])
+            .collect();
+        let assignments =
+            joined
+                .members
+                .iter()
+                .zip(assign(&metadata))
+                .map(|(member, assignment)| SyncGroupRequestAssignment {
+                    member_id: member.member_id.clone(),
+                    assignment,
+                });
         let body = SyncGroupRequest::default()
             .with_group_id(group_id())
             .with_generation_id(self.generation)
@@ -407,7 +462,9 @@ impl Member {
 
     fn fail(&mut self, now: Instant, failure: Failure) {
         let coordinator = self.coordinator.take();
-        self.failed = coordinator.map(|(_, address)| address).filter(|_| matches!(failure, Failure::Net(_)));
+        self.failed = coordinator
+            .map(|(_, address)| address)
+            .filter(|_| matches!(failure, Failure::Net(_)));
         self.finding.failed(now, &mut self.net);
         (self.contact, self.heartbeat, self.heartbeat_at) = (None, None, now);
         match self.phase {

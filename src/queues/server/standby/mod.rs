@@ -89,12 +89,22 @@ pub struct Succession {
 impl Succession {
     /// `net` is that of the journal.
     pub fn new(now: Instant, net: &mut Net, options: &Options, sharing: Sharing) -> Self {
-        let Sharing { is_standby, session_timeout, definitions, refuses_guest } = sharing;
+        let Sharing {
+            is_standby,
+            session_timeout,
+            definitions,
+            refuses_guest,
+        } = sharing;
         Self {
             is_standby,
             wanted_timeout: session_timeout,
             member: Member::new(now, options.bootstrap.clone(), session_timeout),
-            stage: Stage::Checking(Box::new(Preflight::new(now, net, definitions, refuses_guest))),
+            stage: Stage::Checking(Box::new(Preflight::new(
+                now,
+                net,
+                definitions,
+                refuses_guest,
+            ))),
             began_at: now,
             saw_active: None,
             failing_since: None,
@@ -135,7 +145,9 @@ impl Succession {
 
     /// True if another server may be taking the journal.
     pub fn is_contested(&self) -> bool {
-        self.was_member && !self.is_refused && !matches!(self.member.role(), Some((_, Role::Unchanged)))
+        self.was_member
+            && !self.is_refused
+            && !matches!(self.member.role(), Some((_, Role::Unchanged)))
     }
 
     /// Why the start does not go on, if a broker has told.
@@ -183,16 +195,24 @@ impl Succession {
     }
 
     /// Takes a response on the journal's connections.
-    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<(), End> {
+    pub fn answered(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        answer: Answer,
+    ) -> Result<(), End> {
         match &mut self.stage {
             Stage::Checking(preflight) => {
                 let result = preflight.answered(now, net, tag, answer);
-                self.warnings.extend(std::iter::from_fn(|| preflight.pop_warning()));
+                self.warnings
+                    .extend(std::iter::from_fn(|| preflight.pop_warning()));
                 result
             }
-            Stage::Waiting(Some((_, candidacy))) => {
-                candidacy.inquiry.as_mut().map_or(Ok(()), |inquiry| inquiry.answered(now, net, tag, answer))
-            }
+            Stage::Waiting(Some((_, candidacy))) => candidacy
+                .inquiry
+                .as_mut()
+                .map_or(Ok(()), |inquiry| inquiry.answered(now, net, tag, answer)),
             _ => Ok(()),
         }
     }
@@ -208,8 +228,14 @@ impl Succession {
         if let Stage::Checking(preflight) = &mut self.stage
             && preflight.advance(now, net)?
         {
-            (self.stage, self.began_at) =
-                (if self.is_standby { Stage::Waiting(None) } else { Stage::Asking }, now);
+            (self.stage, self.began_at) = (
+                if self.is_standby {
+                    Stage::Waiting(None)
+                } else {
+                    Stage::Asking
+                },
+                now,
+            );
             if self.is_standby {
                 self.member.join();
             }
@@ -240,12 +266,23 @@ impl Succession {
                 return Err(End::Failed(text));
             }
             if !std::mem::replace(&mut self.is_refused, true) {
-                let effect = if self.was_member { "A standby may replace" } else { "No standby can follow" };
-                self.warnings.push_back(format!("{effect} this queue server. {text}"));
+                let effect = if self.was_member {
+                    "A standby may replace"
+                } else {
+                    "No standby can follow"
+                };
+                self.warnings
+                    .push_back(format!("{effect} this queue server. {text}"));
             }
         }
-        let (wanted, granted) = (self.wanted_timeout.as_millis(), self.member.session_timeout().as_millis());
-        if self.member.is_known() && !std::mem::replace(&mut self.was_member, true) && wanted != granted {
+        let (wanted, granted) = (
+            self.wanted_timeout.as_millis(),
+            self.member.session_timeout().as_millis(),
+        );
+        if self.member.is_known()
+            && !std::mem::replace(&mut self.was_member, true)
+            && wanted != granted
+        {
             let bound = if granted > wanted { "min" } else { "max" };
             self.warnings.push_back(format!(
                 "the queue server's session timeout is {granted} ms, because the brokers' group.{bound}.session.timeout.ms does not allow {wanted} ms."
@@ -261,7 +298,10 @@ impl Succession {
                 return Ok(());
             }
             if !is_settled {
-                let why = self.member.failure().map_or(String::new(), |failure| format!(": {failure}"));
+                let why = self
+                    .member
+                    .failure()
+                    .map_or(String::new(), |failure| format!(": {failure}"));
                 self.warnings.push_back(format!(
                     "No standby can follow this queue server until the group {GROUP} has a coordinator{why}."
                 ));
@@ -270,7 +310,9 @@ impl Succession {
             self.stage = Stage::Active;
         }
         // A standby that was paused on its way must not fence the one that has taken its place.
-        let Some(elected_in) = self.elected_in.filter(|_| self.is_active()) else { return Ok(()) };
+        let Some(elected_in) = self.elected_in.filter(|_| self.is_active()) else {
+            return Ok(());
+        };
         if journal.has_epoch() {
             self.elected_in = None;
         } else if self.member.in_contact_since(now) != Some(elected_in)
@@ -282,13 +324,20 @@ impl Succession {
     }
 
     fn wait(&mut self, now: Instant, net: &mut Net) {
-        let Stage::Waiting(next) = &mut self.stage else { return };
+        let Stage::Waiting(next) = &mut self.stage else {
+            return;
+        };
         let contact = self.member.in_contact_since(now);
         let (generation, contact) = match (self.member.role(), contact) {
-            (Some((generation, Role::Next)), Some(contact)) if !self.has_outsider => (generation, contact),
+            (Some((generation, Role::Next)), Some(contact)) if !self.has_outsider => {
+                (generation, contact)
+            }
             (role, _) => {
                 *next = None;
-                return self.follow(now, role.map(|(generation, role)| (generation, role.clone())));
+                return self.follow(
+                    now,
+                    role.map(|(generation, role)| (generation, role.clone())),
+                );
             }
         };
         self.failing_since = None;
@@ -304,7 +353,9 @@ impl Succession {
         if candidacy.first.is_some_and(|(_, again_at)| again_at > now) || self.ask_at > now {
             return;
         }
-        let Some(found) = candidacy.inquiry.get_or_insert_default().advance(now, net) else { return };
+        let Some(found) = candidacy.inquiry.get_or_insert_default().advance(now, net) else {
+            return;
+        };
         candidacy.inquiry = None;
         let session_timeout = self.member.session_timeout();
         let again_at = match (candidacy.first, found) {
@@ -316,7 +367,12 @@ impl Succession {
                 None
             }
             (Some(_), _) | (_, Predecessor::Unknown { end: 0 }) => Some(now),
-            _ if self.saw_active.is_some_and(|(_, seen_in)| seen_in == Some(contact)) => Some(now),
+            _ if self
+                .saw_active
+                .is_some_and(|(_, seen_in)| seen_in == Some(contact)) =>
+            {
+                Some(now)
+            }
             (_, Predecessor::Member) => Some(contact + session_timeout),
             (_, Predecessor::Unknown { .. }) => Some(now + session_timeout),
         };
@@ -345,14 +401,17 @@ impl Succession {
         self.failing_since = self.member.failure().and(self.failing_since.or(Some(now)));
         let reason = match role {
             _ if self.reason.is_some()
-                && self.failing_since.is_some_and(|at| now.since(at) >= GROUP_WAIT) =>
+                && self
+                    .failing_since
+                    .is_some_and(|at| now.since(at) >= GROUP_WAIT) =>
             {
                 CUT_OFF.to_owned()
             }
             Some((generation, Role::Follower(label))) => {
                 // A generation that has outlasted a break proves nothing: the active member's session may be about to end.
                 self.saw_active.take_if(|(seen, _)| *seen != generation);
-                self.saw_active.get_or_insert((generation, self.member.in_contact_since(now)));
+                self.saw_active
+                    .get_or_insert((generation, self.member.in_contact_since(now)));
                 self.has_outsider = false;
                 match label.as_str() {
                     "" => "another queue server is active".to_owned(),
@@ -380,11 +439,17 @@ impl Succession {
     }
 
     /// Goes on leaving. Returns when that is due again, or `None` when it has left.
-    pub fn leave(&mut self, now: Instant, brokers: &mut Brokers, until: Instant) -> Option<Instant> {
+    pub fn leave(
+        &mut self,
+        now: Instant,
+        brokers: &mut Brokers,
+        until: Instant,
+    ) -> Option<Instant> {
         if !self.member.is_out() {
             self.member.advance(now, brokers);
         }
-        earliest(self.member.deadline(now), Some(until)).filter(|_| !self.member.is_out() && now < until)
+        earliest(self.member.deadline(now), Some(until))
+            .filter(|_| !self.member.is_out() && now < until)
     }
 
     /// When `advance` is due.
@@ -393,12 +458,19 @@ impl Succession {
             Stage::Checking(preflight) => preflight.deadline(now),
             Stage::Waiting(Some((_, candidacy))) => match &candidacy.inquiry {
                 Some(inquiry) => inquiry.deadline(now),
-                None => Some(candidacy.first.map_or(self.ask_at, |(_, at)| at.max(self.ask_at))),
+                None => Some(
+                    candidacy
+                        .first
+                        .map_or(self.ask_at, |(_, at)| at.max(self.ask_at)),
+                ),
             },
             Stage::Waiting(None) | Stage::Claiming => Some(self.began_at + GROUP_WAIT),
             Stage::Asking | Stage::Active => None,
         };
-        let member = self.member.deadline(now).filter(|_| self.was_member || !self.is_refused);
+        let member = self
+            .member
+            .deadline(now)
+            .filter(|_| self.was_member || !self.is_refused);
         earliest(own.filter(|at| *at > now), member)
     }
 }

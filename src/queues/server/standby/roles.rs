@@ -41,15 +41,27 @@ impl Status {
     pub fn encode(&self, in_contact: Duration) -> Bytes {
         let head = [0, if self.is_active { ACTIVE } else { 0 }];
         let in_contact = u32::try_from(in_contact.as_millis()).unwrap_or(u32::MAX);
-        [&head[..], &self.declines.to_be_bytes(), &in_contact.to_be_bytes(), self.label.as_bytes()]
-            .concat()
-            .into()
+        [
+            &head[..],
+            &self.declines.to_be_bytes(),
+            &in_contact.to_be_bytes(),
+            self.label.as_bytes(),
+        ]
+        .concat()
+        .into()
     }
 
     fn decode(mut bytes: &[u8]) -> Option<(Self, u32)> {
         let [_, flags] = bytes.try_get_u16().ok()?.to_be_bytes();
         let (declines, in_contact) = (bytes.try_get_u32().ok()?, bytes.try_get_u32().ok()?);
-        Some((Self { is_active: flags & ACTIVE != 0, declines, label: label(bytes) }, in_contact))
+        Some((
+            Self {
+                is_active: flags & ACTIVE != 0,
+                declines,
+                label: label(bytes),
+            },
+            in_contact,
+        ))
     }
 }
 
@@ -69,9 +81,15 @@ fn label(bytes: &[u8]) -> String {
 
 /// The assignment of each member, from the metadata of all. An active member is never asked to give way.
 pub fn assign(members: &[&[u8]]) -> Vec<Bytes> {
-    let statuses = members.iter().enumerate().filter_map(|(at, bytes)| Some((at, Status::decode(bytes)?)));
-    let (active, waiting): (Vec<_>, Vec<_>) = statuses.partition(|(_, (status, _))| status.is_active);
-    let next = waiting.iter().min_by_key(|(_, (status, in_contact))| (status.declines, Reverse(*in_contact)));
+    let statuses = members
+        .iter()
+        .enumerate()
+        .filter_map(|(at, bytes)| Some((at, Status::decode(bytes)?)));
+    let (active, waiting): (Vec<_>, Vec<_>) =
+        statuses.partition(|(_, (status, _))| status.is_active);
+    let next = waiting
+        .iter()
+        .min_by_key(|(_, (status, in_contact))| (status.declines, Reverse(*in_contact)));
     let assignment = |member: usize| match active.iter().find(|(at, _)| *at != member) {
         Some((_, (other, _))) => [&[0, ACTIVE], other.label.as_bytes()].concat().into(),
         None if active.is_empty() && next.is_some_and(|(at, _)| *at == member) => {
@@ -89,19 +107,36 @@ mod tests {
     /// Each member: whether it is active, its declines, and its seconds in contact.
     fn roles(members: &[(bool, u32, u64)]) -> Vec<Role> {
         let encode = |&(is_active, declines, seconds): &(bool, u32, u64)| {
-            Status { is_active, declines, label: seconds.to_string() }.encode(Duration::from_secs(seconds))
+            Status {
+                is_active,
+                declines,
+                label: seconds.to_string(),
+            }
+            .encode(Duration::from_secs(seconds))
         };
         let metadata: Vec<Bytes> = members.iter().map(encode).collect();
         let metadata: Vec<&[u8]> = metadata.iter().map(|bytes| &bytes[..]).collect();
-        assign(&metadata).iter().map(|bytes| Role::decode(bytes)).collect()
+        assign(&metadata)
+            .iter()
+            .map(|bytes| Role::decode(bytes))
+            .collect()
     }
 
     #[test]
     fn one_member_is_next_only_if_none_is_active() {
         use Role::*;
-        assert_eq!(roles(&[(false, 0, 9), (true, 0, 1)]), [Follower("1".into()), Unchanged]);
-        assert_eq!(roles(&[(true, 0, 1), (true, 0, 2)]), [Follower("2".into()), Follower("1".into())]);
-        assert_eq!(roles(&[(false, 0, 1), (false, 0, 9), (false, 0, 9)]), [Unchanged, Next, Unchanged]);
+        assert_eq!(
+            roles(&[(false, 0, 9), (true, 0, 1)]),
+            [Follower("1".into()), Unchanged]
+        );
+        assert_eq!(
+            roles(&[(true, 0, 1), (true, 0, 2)]),
+            [Follower("2".into()), Follower("1".into())]
+        );
+        assert_eq!(
+            roles(&[(false, 0, 1), (false, 0, 9), (false, 0, 9)]),
+            [Unchanged, Next, Unchanged]
+        );
         assert_eq!(roles(&[(false, 0, 1), (false, 1, 9)]), [Next, Unchanged]);
     }
 

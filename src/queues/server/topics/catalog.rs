@@ -64,15 +64,21 @@ pub struct Catalog {
 impl Catalog {
     /// Calls `Queues::topic_done` after the next round.
     pub fn finish_after_round(&mut self, now: Instant, id: u64, has_created: bool) {
-        self.waiters.push_back(Waiter { id, has_created, round: self.round + 1, until: now + WAIT_MAX });
+        self.waiters.push_back(Waiter {
+            id,
+            has_created,
+            round: self.round + 1,
+            until: now + WAIT_MAX,
+        });
     }
 
     /// Ends a round that is complete, and begins one that is due.
     pub fn advance(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) {
         let counts = self.counts.take_if(|_| self.lookups.is_empty());
         let done = counts.map_or(0, |counts| self.publish(counts, queues));
-        while let Some(waiter) =
-            self.waiters.pop_front_if(|waiter| waiter.round <= done || waiter.until <= now)
+        while let Some(waiter) = self
+            .waiters
+            .pop_front_if(|waiter| waiter.round <= done || waiter.until <= now)
         {
             queues.topic_done(waiter.id, Ok(waiter.has_created));
         }
@@ -83,12 +89,16 @@ impl Catalog {
             return;
         }
         self.round += 1;
-        let body = MetadataRequest::default().with_topics(None).with_allow_auto_topic_creation(false).into();
+        let body = MetadataRequest::default()
+            .with_topics(None)
+            .with_allow_auto_topic_creation(false)
+            .into();
         // The controller is the first to know of a new topic.
-        self.metadata.sent(Some(match net.controller().filter(|_| !self.asks_any) {
-            Some(controller) => net.send(now, controller, Lane::Group, body, 12, TIMEOUT),
-            None => net.send_to_any(now, body, 12, TIMEOUT),
-        }));
+        self.metadata
+            .sent(Some(match net.controller().filter(|_| !self.asks_any) {
+                Some(controller) => net.send(now, controller, Lane::Group, body, 12, TIMEOUT),
+                None => net.send_to_any(now, body, 12, TIMEOUT),
+            }));
     }
 
     /// Returns the round.
@@ -96,11 +106,23 @@ impl Catalog {
         let mut topics = SortedMap::new();
         for (name, count) in counts {
             let last = self.topics.get(&name).copied().unwrap_or(0);
-            topics.insert(name, if count.offsets_missing == 0 { count.records.max(0) as u64 } else { last });
+            topics.insert(
+                name,
+                if count.offsets_missing == 0 {
+                    count.records.max(0) as u64
+                } else {
+                    last
+                },
+            );
         }
         // The queues may have forgotten a topic that they have deleted, and that is back.
         if topics != self.topics || !self.waiters.is_empty() {
-            queues.set_topics(topics.iter().map(|(name, records)| (name.clone(), *records)).collect());
+            queues.set_topics(
+                topics
+                    .iter()
+                    .map(|(name, records)| (name.clone(), *records))
+                    .collect(),
+            );
             self.topics = topics;
         }
         self.round
@@ -118,12 +140,22 @@ impl Catalog {
             self.asks_any = answer.is_err();
         }
         match (answer, sign, &mut self.counts) {
-            (Ok(Response::Metadata(body)), ..) if !body.brokers.is_empty() => self.count(now, net, body),
+            (Ok(Response::Metadata(body)), ..) if !body.brokers.is_empty() => {
+                self.count(now, net, body)
+            }
             (Ok(Response::ListOffsets(body)), Some(sign), Some(counts)) => {
                 for topic in body.topics {
-                    let Some(count) = counts.get_mut(topic.name.as_str()) else { continue };
-                    for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
-                        count.records = count.records.saturating_add(partition.offset.saturating_mul(sign));
+                    let Some(count) = counts.get_mut(topic.name.as_str()) else {
+                        continue;
+                    };
+                    for partition in topic
+                        .partitions
+                        .iter()
+                        .filter(|partition| partition.error_code == 0)
+                    {
+                        count.records = count
+                            .records
+                            .saturating_add(partition.offset.saturating_mul(sign));
                         count.offsets_missing = count.offsets_missing.saturating_sub(1);
                     }
                 }
@@ -138,20 +170,36 @@ impl Catalog {
         let mut by_leader: SortedMap<BrokerId, Vec<ListOffsetsTopic>> = SortedMap::new();
         for topic in std::mem::take(&mut body.topics) {
             let is_listed = topic.error_code == 0 && !topic.is_internal;
-            let Some(name) = topic.name.filter(|name| is_listed && name.as_str() != JOURNAL_TOPIC) else {
+            let Some(name) = topic
+                .name
+                .filter(|name| is_listed && name.as_str() != JOURNAL_TOPIC)
+            else {
                 continue;
             };
             counts.insert(
                 name.as_str().into(),
-                Count { records: 0, offsets_missing: 2 * topic.partitions.len() },
+                Count {
+                    records: 0,
+                    offsets_missing: 2 * topic.partitions.len(),
+                },
             );
-            for partition in topic.partitions.iter().filter(|partition| partition.leader_id.0 >= 0) {
-                let topics = by_leader.entry(BrokerId(partition.leader_id.0)).or_default();
+            for partition in topic
+                .partitions
+                .iter()
+                .filter(|partition| partition.leader_id.0 >= 0)
+            {
+                let topics = by_leader
+                    .entry(BrokerId(partition.leader_id.0))
+                    .or_default();
                 if topics.last().is_none_or(|last| last.name != name) {
                     topics.push(ListOffsetsTopic::default().with_name(name.clone()));
                 }
-                let asked = ListOffsetsPartition::default().with_partition_index(partition.partition_index);
-                topics.last_mut().into_iter().for_each(|last| last.partitions.push(asked.clone()));
+                let asked =
+                    ListOffsetsPartition::default().with_partition_index(partition.partition_index);
+                topics
+                    .last_mut()
+                    .into_iter()
+                    .for_each(|last| last.partitions.push(asked.clone()));
                 partitions += 1;
             }
         }
@@ -163,8 +211,17 @@ impl Catalog {
                     .flat_map(|topic| &mut topic.partitions)
                     .for_each(|one| one.timestamp = timestamp);
                 let body = list_offsets(topics.clone());
-                self.lookups
-                    .insert(net.send(now, leader, Lane::Group, body, LIST_OFFSETS_VERSION, TIMEOUT), sign);
+                self.lookups.insert(
+                    net.send(
+                        now,
+                        leader,
+                        Lane::Group,
+                        body,
+                        LIST_OFFSETS_VERSION,
+                        TIMEOUT,
+                    ),
+                    sign,
+                );
             }
         }
         self.counts = Some(counts);
@@ -173,7 +230,10 @@ impl Catalog {
 
     /// When `advance` is due.
     pub fn deadline(&self, now: Instant) -> Option<Instant> {
-        let round = earliest(Some(self.due_at).filter(|at| *at > now), self.metadata.deadline(now));
+        let round = earliest(
+            Some(self.due_at).filter(|at| *at > now),
+            self.metadata.deadline(now),
+        );
         earliest(round, self.waiters.front().map(|waiter| waiter.until))
     }
 }

@@ -8,8 +8,8 @@ use tabmq_base::time::{Duration, Instant, Skew, Skewed, earliest};
 use tabmq_base::types::Compression;
 use tabmq_client::net::{Net, Tag};
 use tabmq_client::{
-    CallId, Client, ClientInput, ClientOptions, ClientOutput, FailureKind, NetOutput, Partitioner, Producer,
-    ProducerCall, ProducerOptions, ProducerReply, SendResult,
+    CallId, Client, ClientInput, ClientOptions, ClientOutput, FailureKind, NetOutput, Partitioner,
+    Producer, ProducerCall, ProducerOptions, ProducerReply, SendResult,
 };
 use tabmq_protocol::messages::DeleteTopicsRequest;
 use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
@@ -71,7 +71,9 @@ pub struct Changes {
 
 impl std::fmt::Debug for Changes {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Changes").field("topics", &self.topics).finish_non_exhaustive()
+        f.debug_struct("Changes")
+            .field("topics", &self.topics)
+            .finish_non_exhaustive()
     }
 }
 
@@ -91,7 +93,15 @@ impl Changes {
         };
         let (topics, busy, requests, appends, warnings) = Default::default();
         let producer = Producer::uncompressed(options, seed, tabmq_protocol::Wire::ALL);
-        Self { topics, busy, requests, appends, producer, producer_at: None, warnings }
+        Self {
+            topics,
+            busy,
+            requests,
+            appends,
+            producer,
+            producer_at: None,
+            warnings,
+        }
     }
 
     /// Adds a change.
@@ -103,8 +113,12 @@ impl Changes {
             {
                 topic.appending += 1;
                 let topics = vec![((*name).into(), vec![to_record(&message)])];
-                let call =
-                    ProducerCall::Send { topics, acks: -1, compression: Compression::None, timeout: None };
+                let call = ProducerCall::Send {
+                    topics,
+                    acks: -1,
+                    compression: Compression::None,
+                    timeout: None,
+                };
                 self.appends.insert(id, name);
                 self.take(now, ClientInput::Call(CallId(id), call));
             }
@@ -147,20 +161,38 @@ impl Changes {
             match self.producer.poll_output() {
                 ClientOutput::Net(output) => send(output),
                 ClientOutput::Reply(CallId(id), result) => {
-                    let Some(name) = self.appends.remove(&id) else { continue };
-                    self.topics.get_mut(&name).into_iter().for_each(|topic| topic.appending -= 1);
-                    begun.extend(self.topics.get(&name).filter(|topic| topic.is_new).map(|_| name.clone()));
+                    let Some(name) = self.appends.remove(&id) else {
+                        continue;
+                    };
+                    self.topics
+                        .get_mut(&name)
+                        .into_iter()
+                        .for_each(|topic| topic.appending -= 1);
+                    begun.extend(
+                        self.topics
+                            .get(&name)
+                            .filter(|topic| topic.is_new)
+                            .map(|_| name.clone()),
+                    );
                     self.forget_if_idle(&name);
                     if let Ok(ProducerReply::Sent(results)) = &result
-                        && let [SendResult { partition, base_offset: Some(offset), .. }] = results[..]
+                        && let [
+                            SendResult {
+                                partition,
+                                base_offset: Some(offset),
+                                ..
+                            },
+                        ] = results[..]
                     {
                         queues.topic_appended(id, partition, offset);
                     }
-                    if let Err(FailureKind::Protocol(error)) = result.as_ref().map_err(|error| &error.kind)
+                    if let Err(FailureKind::Protocol(error)) =
+                        result.as_ref().map_err(|error| &error.kind)
                         && !error.is_retriable()
                     {
                         let reason = Failure::Code(*error).naming("Write", &name);
-                        self.warnings.add(format!("can't write to the topic {name}: {reason}"));
+                        self.warnings
+                            .add(format!("can't write to the topic {name}: {reason}"));
                     }
                     queues.topic_done(id, result.map(|_| false).map_err(|error| error.message));
                 }
@@ -173,15 +205,30 @@ impl Changes {
 
     /// Takes up the waiting changes of a topic that has none under way.
     fn go_on(&mut self, now: Instant, name: &Name, is_new: bool) {
-        let Some(topic) = self.topics.get_mut(name) else { return };
-        let later = std::mem::replace(topic, Topic { is_new, ..Topic::default() }).waiting;
+        let Some(topic) = self.topics.get_mut(name) else {
+            return;
+        };
+        let later = std::mem::replace(
+            topic,
+            Topic {
+                is_new,
+                ..Topic::default()
+            },
+        )
+        .waiting;
         self.busy.remove(name);
-        later.into_iter().for_each(|(id, change)| self.push(now, id, name.clone(), change));
+        later
+            .into_iter()
+            .for_each(|(id, change)| self.push(now, id, name.clone(), change));
         self.forget_if_idle(name);
     }
 
     fn forget_if_idle(&mut self, name: &Name) {
-        if self.topics.get(name).is_some_and(|it| it.appending == 0 && it.waiting.is_empty() && !it.is_new) {
+        if self
+            .topics
+            .get(name)
+            .is_some_and(|it| it.appending == 0 && it.waiting.is_empty() && !it.is_new)
+        {
             self.topics.remove(name);
         }
     }
@@ -189,15 +236,19 @@ impl Changes {
     /// Sends the requests of creations and deletions that are due.
     pub fn advance(&mut self, now: Instant, net: &mut Net) {
         for name in &self.busy {
-            let topic =
-                self.topics.get_mut(name).filter(|topic| topic.appending == 0 && topic.retry.is_free(now));
+            let topic = self
+                .topics
+                .get_mut(name)
+                .filter(|topic| topic.appending == 0 && topic.retry.is_free(now));
             let Some(topic) = topic else { continue };
             let tag = match topic.waiting.front() {
                 Some((_, Change::Create(creation))) => creation.send(now, net),
                 Some((_, Change::Append(_))) | None => continue,
                 Some((_, Change::Delete)) => {
                     let body = DeleteTopicsRequest::default()
-                        .with_topics(vec![DeleteTopicState::default().with_name(Some(wire_topic(name)))])
+                        .with_topics(vec![
+                            DeleteTopicState::default().with_name(Some(wire_topic(name))),
+                        ])
                         // Before version 6.
                         .with_topic_names(vec![wire_topic(name)])
                         .with_timeout_ms(REQUEST_TIMEOUT.as_millis() as i32);
@@ -219,8 +270,12 @@ impl Changes {
         catalog: &mut Catalog,
         queues: &mut Queues,
     ) {
-        let Some(name) = self.requests.remove(&tag) else { return };
-        let Some(topic) = self.topics.get_mut(&name) else { return };
+        let Some(name) = self.requests.remove(&tag) else {
+            return;
+        };
+        let Some(topic) = self.topics.get_mut(&name) else {
+            return;
+        };
         topic.retry.ends(tag);
         let (id, operation, result) = match topic.waiting.front_mut() {
             Some((id, Change::Create(creation))) => (*id, "Create", creation.answered(answer)),
@@ -232,7 +287,9 @@ impl Changes {
             Ok(Progress::Continues) => return,
             Ok(Progress::Unchanged) => catalog.finish_after_round(now, id, false),
             Ok(Progress::Created(warnings)) => {
-                warnings.into_iter().for_each(|text| self.warnings.add(text));
+                warnings
+                    .into_iter()
+                    .for_each(|text| self.warnings.add(text));
                 catalog.finish_after_round(now, id, true);
             }
             Err(failure) if failure.is_retriable() && topic.until > Some(now) => {
@@ -240,7 +297,10 @@ impl Changes {
             }
             Err(failure) => {
                 let reason = failure.naming(operation, &name);
-                self.warnings.add(format!("can't {} the topic {name}: {reason}", operation.to_lowercase()));
+                self.warnings.add(format!(
+                    "can't {} the topic {name}: {reason}",
+                    operation.to_lowercase()
+                ));
                 queues.topic_done(id, Err(reason));
             }
         }
@@ -250,14 +310,24 @@ impl Changes {
 
     /// When `produce` or `advance` is due.
     pub fn deadline(&self, now: Instant) -> Option<Instant> {
-        let retries = self.busy.iter().map(|name| self.topics.get(name)?.retry.deadline(now));
+        let retries = self
+            .busy
+            .iter()
+            .map(|name| self.topics.get(name)?.retry.deadline(now));
         retries.fold(self.producer_at, earliest)
     }
 }
 
 fn deleted(answer: Answer) -> Result<(), Failure> {
-    let Response::DeleteTopics(body) = answer? else { return Err(Failure::incomplete()) };
-    match Failure::check(body.responses.first().ok_or_else(Failure::incomplete)?.error_code) {
+    let Response::DeleteTopics(body) = answer? else {
+        return Err(Failure::incomplete());
+    };
+    match Failure::check(
+        body.responses
+            .first()
+            .ok_or_else(Failure::incomplete)?
+            .error_code,
+    ) {
         Err(Failure::Code(ErrorCode::UnknownTopicOrPartition)) => Ok(()),
         result => result,
     }

@@ -47,15 +47,19 @@ fn strings(properties: &mut Properties) -> [(&'static str, &mut Option<Bytes>); 
 pub fn to_record(message: &Message) -> ProducerRecord {
     let mut properties = message.properties.clone();
     let (mut headers, mut types) = (Vec::<RecordHeader>::new(), Vec::new());
-    let mut needs_types = properties.headers.as_ref().is_some_and(|table| table.0.is_empty());
+    let mut needs_types = properties
+        .headers
+        .as_ref()
+        .is_some_and(|table| table.0.is_empty());
     for (name, value) in properties.headers.take().unwrap_or_default().0 {
         needs_types |= value.as_str().is_none() || name.starts_with(PREFIX.as_bytes());
         let (letter, bytes) = write_value(value);
         headers.push((String::from_utf8_lossy(&name).into_owned(), bytes));
         types.push(letter);
     }
-    let mut add =
-        |name: &str, value: Option<Bytes>| headers.extend(value.map(|value| (name.to_owned(), Some(value))));
+    let mut add = |name: &str, value: Option<Bytes>| {
+        headers.extend(value.map(|value| (name.to_owned(), Some(value))))
+    };
     add(EXCHANGE, text(&message.exchange));
     add(DELIVERY_MODE, properties.delivery_mode.and_then(text));
     add(PRIORITY, properties.priority.and_then(text));
@@ -65,26 +69,51 @@ pub fn to_record(message: &Message) -> ProducerRecord {
     }
     add(TYPES, needs_types.then(|| types.into()));
     let key = Some(message.routing_key.clone()).filter(|key| !key.is_empty());
-    ProducerRecord { key, value: Some(message.body.clone()), headers, partition: None, timestamp: None }
+    ProducerRecord {
+        key,
+        value: Some(message.body.clone()),
+        headers,
+        partition: None,
+        timestamp: None,
+    }
 }
 
 /// The message of any record. It shares no memory with the fetch, which it may outlive.
 pub fn to_message(record: Record) -> Message {
-    let Record { timestamp, key, value, mut headers, .. } = record;
+    let Record {
+        timestamp,
+        key,
+        value,
+        mut headers,
+        ..
+    } = record;
     let copy = |bytes: &[u8]| Bytes::copy_from_slice(bytes);
-    let types = headers.iter().rposition(|(name, _)| name == TYPES).and_then(|at| headers.remove(at).1);
-    let mut message = Message { body: copy(&value.unwrap_or_default()), ..Message::default() };
+    let types = headers
+        .iter()
+        .rposition(|(name, _)| name == TYPES)
+        .and_then(|at| headers.remove(at).1);
+    let mut message = Message {
+        body: copy(&value.unwrap_or_default()),
+        ..Message::default()
+    };
     let (mut table, mut is_of_amqp) = (Table::default(), false);
     for (at, (name, value)) in headers.into_iter().enumerate() {
-        let (letter, value) = (types.as_ref().and_then(|types| types.get(at)), value.as_deref().map(copy));
+        let (letter, value) = (
+            types.as_ref().and_then(|types| types.get(at)),
+            value.as_deref().map(copy),
+        );
         if letter.is_none()
-            && value.as_ref().is_some_and(|value| set_property(&mut message, &name, value).is_some())
+            && value
+                .as_ref()
+                .is_some_and(|value| set_property(&mut message, &name, value).is_some())
         {
             is_of_amqp |= name == EXCHANGE;
             continue;
         }
         let value = value.map_or(Value::Void, |value| {
-            letter.and_then(|letter| read_value(*letter, &value)).unwrap_or_else(|| untyped(value))
+            letter
+                .and_then(|letter| read_value(*letter, &value))
+                .unwrap_or_else(|| untyped(value))
         });
         table.0.push((copy(short(name.as_bytes())), value));
     }
@@ -97,7 +126,9 @@ pub fn to_message(record: Record) -> Message {
     properties.headers = (types.is_some() || !table.0.is_empty()).then_some(table);
     if !is_of_amqp {
         properties.delivery_mode.get_or_insert(2);
-        properties.timestamp = properties.timestamp.or(u64::try_from(timestamp).ok().map(|ms| ms / 1000));
+        properties.timestamp = properties
+            .timestamp
+            .or(u64::try_from(timestamp).ok().map(|ms| ms / 1000));
     }
     message
 }
@@ -112,7 +143,12 @@ fn set_property(message: &mut Message, name: &str, value: &Bytes) -> Option<()> 
         PRIORITY => properties.priority = Some(parse(value)?),
         TIMESTAMP => properties.timestamp = Some(parse(value)?),
         EXPIRATION if parse::<u64>(value).is_none() => return None,
-        _ => *strings(properties).into_iter().find(|(known, _)| *known == name)?.1 = Some(value.clone()),
+        _ => {
+            *strings(properties)
+                .into_iter()
+                .find(|(known, _)| *known == name)?
+                .1 = Some(value.clone())
+        }
     }
     Some(())
 }
@@ -163,14 +199,23 @@ fn read_value(letter: u8, bytes: &Bytes) -> Option<Value> {
         b'S' => Value::Text(bytes.clone()),
         b'x' => Value::Binary(bytes.clone()),
         b'A' | b'F' => {
-            codec::read_fields([&[0, letter][..], bytes].concat().into()).ok()?.0.into_iter().next()?.1
+            codec::read_fields([&[0, letter][..], bytes].concat().into())
+                .ok()?
+                .0
+                .into_iter()
+                .next()?
+                .1
         }
         _ => return None,
     })
 }
 
 fn untyped(bytes: Bytes) -> Value {
-    if std::str::from_utf8(&bytes).is_ok() { Value::Text(bytes) } else { Value::Binary(bytes) }
+    if std::str::from_utf8(&bytes).is_ok() {
+        Value::Text(bytes)
+    } else {
+        Value::Binary(bytes)
+    }
 }
 
 fn short(bytes: &[u8]) -> &[u8] {
@@ -202,7 +247,13 @@ mod tests {
     }
 
     fn with_headers(headers: Option<Table>) -> Message {
-        Message { properties: Properties { headers, ..Properties::default() }, ..Message::default() }
+        Message {
+            properties: Properties {
+                headers,
+                ..Properties::default()
+            },
+            ..Message::default()
+        }
     }
 
     #[test]
@@ -230,15 +281,27 @@ mod tests {
         ];
         let mut messages = vec![with_headers(None), with_headers(Some(Table::default()))];
         for name in ["plain", EXCHANGE, TYPES, PRIORITY] {
-            messages.push(with_headers(Some(values.iter().map(|value| (name, value.clone())).collect())));
+            messages.push(with_headers(Some(
+                values.iter().map(|value| (name, value.clone())).collect(),
+            )));
             messages.extend(
-                values.iter().map(|value| with_headers(Some([(name, value.clone())].into_iter().collect()))),
+                values
+                    .iter()
+                    .map(|value| with_headers(Some([(name, value.clone())].into_iter().collect()))),
             );
         }
-        let mut full =
-            Message { exchange: "x".into(), routing_key: "k".into(), body: "b".into(), ..with_headers(None) };
+        let mut full = Message {
+            exchange: "x".into(),
+            routing_key: "k".into(),
+            body: "b".into(),
+            ..with_headers(None)
+        };
         let properties = &mut full.properties;
-        (properties.delivery_mode, properties.priority, properties.timestamp) = (Some(1), Some(9), Some(3));
+        (
+            properties.delivery_mode,
+            properties.priority,
+            properties.timestamp,
+        ) = (Some(1), Some(9), Some(3));
         for (at, (_, value)) in strings(properties).into_iter().enumerate() {
             *value = text(at);
         }
@@ -249,10 +312,23 @@ mod tests {
 
     #[test]
     fn a_kafka_client_reads_headers_as_text() {
-        let headers = [("city", Value::text("Seoul")), ("count", Value::I32(7))].into_iter().collect();
-        let record = to_record(&Message { exchange: "x".into(), ..with_headers(Some(headers)) });
-        let expected = [("city", "Seoul"), ("count", "7"), (EXCHANGE, "x"), (TYPES, "SI")];
-        assert_eq!(record.headers, expected.map(|(name, value)| (name.to_owned(), text(value))));
+        let headers = [("city", Value::text("Seoul")), ("count", Value::I32(7))]
+            .into_iter()
+            .collect();
+        let record = to_record(&Message {
+            exchange: "x".into(),
+            ..with_headers(Some(headers))
+        });
+        let expected = [
+            ("city", "Seoul"),
+            ("count", "7"),
+            (EXCHANGE, "x"),
+            (TYPES, "SI"),
+        ];
+        assert_eq!(
+            record.headers,
+            expected.map(|(name, value)| (name.to_owned(), text(value)))
+        );
         assert_eq!(record.key, None);
     }
 
@@ -266,8 +342,11 @@ mod tests {
             (PRIORITY.to_owned(), text(4)),
             (TYPES.to_owned(), text("I")),
         ];
-        let message =
-            to_message(stored(ProducerRecord { key: text(&long), headers, ..ProducerRecord::default() }));
+        let message = to_message(stored(ProducerRecord {
+            key: text(&long),
+            headers,
+            ..ProducerRecord::default()
+        }));
         let headers = [
             ("bad", Value::text("seven")),
             (&long[..255], Value::Void),
@@ -277,7 +356,11 @@ mod tests {
         let mut expected = with_headers(Some(headers.into_iter().collect()));
         expected.routing_key = long[..255].to_owned().into();
         let properties = &mut expected.properties;
-        (properties.delivery_mode, properties.priority, properties.timestamp) = (Some(2), Some(4), Some(5));
+        (
+            properties.delivery_mode,
+            properties.priority,
+            properties.timestamp,
+        ) = (Some(2), Some(4), Some(5));
         assert_eq!(message, expected);
     }
 }

@@ -40,7 +40,11 @@ pub struct Topics {
 impl Topics {
     /// It connects in its first `advance`.
     pub fn new(client: ClientOptions, seed: u64) -> Self {
-        let mut net = Net::new(client.client_id.clone(), client.bootstrap.clone(), client.request_timeout);
+        let mut net = Net::new(
+            client.client_id.clone(),
+            client.bootstrap.clone(),
+            client.request_timeout,
+        );
         net.forbid_creation();
         Self {
             net,
@@ -56,7 +60,11 @@ impl Topics {
     }
 
     /// An input for a connection of `Owner::Producer`.
-    pub fn take_for_producer(&mut self, now: Instant, input: ClientInput<tabmq_client::ProducerCall>) {
+    pub fn take_for_producer(
+        &mut self,
+        now: Instant,
+        input: ClientInput<tabmq_client::ProducerCall>,
+    ) {
         self.changes.take(now, input);
     }
 
@@ -80,9 +88,11 @@ impl Topics {
             TopicRequest::Create { id, topic, .. }
             | TopicRequest::Delete { id, topic }
             | TopicRequest::Append { id, topic, .. }
-            | TopicRequest::Open { reader: ReaderId(id), topic, .. }
-                if *topic == *JOURNAL_TOPIC || InternalTopic::named(&topic).is_some() =>
-            {
+            | TopicRequest::Open {
+                reader: ReaderId(id),
+                topic,
+                ..
+            } if *topic == *JOURNAL_TOPIC || InternalTopic::named(&topic).is_some() => {
                 queues.topic_done(id, Err(format!("the topic '{topic}' is internal")));
             }
             TopicRequest::Create { id, topic, configs } => {
@@ -93,24 +103,37 @@ impl Topics {
             TopicRequest::Append { id, topic, message } => {
                 self.changes.push(now, id, topic, Change::Append(message))
             }
-            TopicRequest::Open { reader, topic, from } => {
+            TopicRequest::Open {
+                reader,
+                topic,
+                from,
+            } => {
                 self.readers.open(now, reader, (*topic).into(), from);
             }
             TopicRequest::List { id } => self.catalog.finish_after_round(now, id, false),
-            TopicRequest::Credit { reader, records } => self.readers.credit(now, reader, records, queues),
+            TopicRequest::Credit { reader, records } => {
+                self.readers.credit(now, reader, records, queues)
+            }
             TopicRequest::Close(reader) => self.readers.close(&mut self.net, reader, queues),
         }
     }
 
     /// Takes the brokers' responses, and sends what is due.
     pub fn advance(&mut self, now: Instant, queues: &mut Queues, brokers: &mut Brokers) {
-        let Self { net, catalog, changes, readers } = self;
+        let Self {
+            net,
+            catalog,
+            changes,
+            readers,
+        } = self;
         net.tick(now);
         loop {
             while let Some((tag, answer)) = net.pop_result(now) {
                 match tag.api {
                     _ if catalog.has_sent(tag) => catalog.answered(now, net, tag, answer),
-                    ApiKey::Fetch | ApiKey::ListOffsets => readers.answered(now, net, tag, answer, queues),
+                    ApiKey::Fetch | ApiKey::ListOffsets => {
+                        readers.answered(now, net, tag, answer, queues)
+                    }
                     _ => {
                         changes.answered(now, net, (tag, answer), catalog, queues);
                         readers.wake(now);
@@ -125,7 +148,8 @@ impl Topics {
                 break;
             }
         }
-        std::iter::from_fn(|| net.pop_output()).for_each(|output| brokers.push(Owner::Topics, output));
+        std::iter::from_fn(|| net.pop_output())
+            .for_each(|output| brokers.push(Owner::Topics, output));
     }
 
     /// Lets the readers drop what they have fetched below these offsets.
@@ -135,7 +159,10 @@ impl Topics {
 
     /// The next warning about a topic.
     pub fn pop_warning(&mut self) -> Option<String> {
-        self.changes.warnings.pop().or_else(|| self.readers.warnings.pop())
+        self.changes
+            .warnings
+            .pop()
+            .or_else(|| self.readers.warnings.pop())
     }
 
     /// How far each reader is.
@@ -150,7 +177,11 @@ impl Topics {
 
     /// When `advance` is due.
     pub fn deadline(&self, now: Instant) -> Option<Instant> {
-        let parts = [self.catalog.deadline(now), self.changes.deadline(now), self.readers.deadline()];
+        let parts = [
+            self.catalog.deadline(now),
+            self.changes.deadline(now),
+            self.readers.deadline(),
+        ];
         parts.into_iter().fold(self.net.next_deadline(), earliest)
     }
 }

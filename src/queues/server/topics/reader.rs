@@ -66,7 +66,11 @@ pub struct Cursor {
 
 impl Cursor {
     fn new(position: Position) -> Self {
-        let given_to = if let Position::At(offset) = position { offset } else { 0 };
+        let given_to = if let Position::At(offset) = position {
+            offset
+        } else {
+            0
+        };
         Self {
             position,
             is_at_end: false,
@@ -94,8 +98,11 @@ impl Cursor {
 
     /// Takes the offset for the timestamp that `timestamp_of` has given.
     pub fn located(&mut self, now: Instant, found: i64) {
-        let Position::Sought(start) = self.position else { return };
-        self.out_of_range.take_if(|(at, since)| *at < found || now.since(*since) >= SHORT_LOG_WAIT);
+        let Position::Sought(start) = self.position else {
+            return;
+        };
+        self.out_of_range
+            .take_if(|(at, since)| *at < found || now.since(*since) >= SHORT_LOG_WAIT);
         if let Some((at, _)) = self.out_of_range {
             self.position = Position::At(at);
             return;
@@ -187,14 +194,17 @@ impl Reader {
                 self.deleted_id = self.topic_id.replace(meta.id);
                 self.cursors.clear();
                 for (index, offset) in queues.positions(id, meta.id.as_u128()) {
-                    self.cursors.insert(index, Cursor::new(Position::At(offset)));
+                    self.cursors
+                        .insert(index, Cursor::new(Position::At(offset)));
                 }
                 self.ready.clear();
                 self.decoded.1.clear();
             }
             if self.cursors.len() != meta.partitions.len() || self.opens_until.is_some() {
                 for index in meta.partitions.keys() {
-                    self.cursors.entry(*index).or_insert_with(|| Cursor::new(Position::Sought(self.from)));
+                    self.cursors
+                        .entry(*index)
+                        .or_insert_with(|| Cursor::new(Position::Sought(self.from)));
                 }
             }
         }
@@ -203,11 +213,20 @@ impl Reader {
 
     /// Takes what was fetched of a partition.
     pub fn fetched(&mut self, index: i32, fetched: &Fetched) {
-        let Some(cursor) = self.cursors.get_mut(&index) else { return };
-        let Position::At(at) = cursor.position else { return };
+        let Some(cursor) = self.cursors.get_mut(&index) else {
+            return;
+        };
+        let Position::At(at) = cursor.position else {
+            return;
+        };
         cursor.out_of_range = None;
-        let new = fetched.batches.iter().filter(|(header, _)| header.next_offset().0 > at);
-        cursor.batches.extend(new.map(|(header, batch)| (header.base_offset.0, batch.clone())));
+        let new = fetched
+            .batches
+            .iter()
+            .filter(|(header, _)| header.next_offset().0 > at);
+        cursor
+            .batches
+            .extend(new.map(|(header, batch)| (header.base_offset.0, batch.clone())));
         cursor.position = Position::At(at.max(fetched.next));
         // An open transaction ends the readable records before the high watermark.
         cursor.is_at_end = fetched.next <= at || fetched.next >= fetched.high_watermark;
@@ -221,7 +240,8 @@ impl Reader {
             Goal::Offset(end) if fetched.next >= end => Goal::Reached,
             goal => goal,
         };
-        self.ready.extend((!cursor.batches.is_empty()).then_some(index));
+        self.ready
+            .extend((!cursor.batches.is_empty()).then_some(index));
     }
 
     /// Drops a partition's records below `offset`, also those that it has fetched or is fetching.
@@ -230,11 +250,15 @@ impl Reader {
             self.decoded.1.retain(|record| record.offset.0 >= offset);
         }
 
-        let Some(cursor) = self.cursors.get_mut(&index) else { return };
+        let Some(cursor) = self.cursors.get_mut(&index) else {
+            return;
+        };
         if let Position::At(at) = &mut cursor.position {
             *at = offset.max(*at);
         }
-        cursor.batches.retain(|(base_offset, _)| *base_offset >= offset);
+        cursor
+            .batches
+            .retain(|(base_offset, _)| *base_offset >= offset);
         if cursor.batches.is_empty() {
             self.ready.retain(|ready| *ready != index);
         }
@@ -247,7 +271,11 @@ impl Reader {
             self.drains += 1;
             for cursor in self.cursors.values_mut() {
                 let is_fetching = cursor.is_asking && matches!(cursor.position, Position::At(_));
-                cursor.goal = if is_fetching { Goal::AfterRequest } else { Goal::Unknown };
+                cursor.goal = if is_fetching {
+                    Goal::AfterRequest
+                } else {
+                    Goal::Unknown
+                };
                 // Its next fetch must not wait for new records.
                 cursor.is_at_end = false;
             }
@@ -256,10 +284,16 @@ impl Reader {
 
     /// How far it is.
     pub fn progress(&self, id: ReaderId) -> ReaderProgress<'_> {
-        let positions = self.cursors.iter().filter_map(|(index, cursor)| match cursor.position {
-            Position::At(offset) => Some(NextOffset { partition: *index, offset }),
-            Position::Sought(_) => None,
-        });
+        let positions = self
+            .cursors
+            .iter()
+            .filter_map(|(index, cursor)| match cursor.position {
+                Position::At(offset) => Some(NextOffset {
+                    partition: *index,
+                    offset,
+                }),
+                Position::Sought(_) => None,
+            });
         ReaderProgress {
             id: id.0,
             topic: self.topic.as_str(),
@@ -271,7 +305,8 @@ impl Reader {
 
     /// Answers the drains if it has given all, or if its topic has nothing that can be read.
     pub fn end_drains(&mut self, id: ReaderId, is_unreadable: bool, queues: &mut Queues) {
-        let is_read = || self.topic_id.is_some() && self.cursors.values().all(|it| it.goal == Goal::Reached);
+        let is_read =
+            || self.topic_id.is_some() && self.cursors.values().all(|it| it.goal == Goal::Reached);
         if self.drains > 0
             && self.ready.is_empty()
             && self.decoded.1.is_empty()
@@ -290,13 +325,21 @@ impl Reader {
                 queues.topic_record(id, self.decoded.0, record.offset.0, to_message(record));
                 continue;
             }
-            let Some(index) = self.ready.pop_front() else { break };
-            let Some(cursor) = self.cursors.get_mut(&index) else { continue };
-            let Some((base_offset, batch)) = cursor.batches.pop_front() else { continue };
+            let Some(index) = self.ready.pop_front() else {
+                break;
+            };
+            let Some(cursor) = self.cursors.get_mut(&index) else {
+                continue;
+            };
+            let Some((base_offset, batch)) = cursor.batches.pop_front() else {
+                continue;
+            };
             match decode_records(&batch) {
                 Ok(mut records) => {
                     records.retain(|record| record.offset.0 >= cursor.given_to);
-                    cursor.given_to = records.last().map_or(cursor.given_to, |last| last.offset.0 + 1);
+                    cursor.given_to = records
+                        .last()
+                        .map_or(cursor.given_to, |last| last.offset.0 + 1);
                     self.decoded = (index, records.into());
                 }
                 Err(_) => {
@@ -307,7 +350,8 @@ impl Reader {
                 }
             }
             has_freed |= cursor.batches.is_empty();
-            self.ready.extend((!cursor.batches.is_empty()).then_some(index));
+            self.ready
+                .extend((!cursor.batches.is_empty()).then_some(index));
         }
         self.end_drains(id, false, queues);
         has_freed

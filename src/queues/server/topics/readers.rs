@@ -73,14 +73,17 @@ impl Readers {
     /// Adds a reader. `Queues::topic_done` follows when its starts are known.
     pub fn open(&mut self, now: Instant, id: ReaderId, topic: TopicName, from: StreamOffset) {
         *self.topics.entry(topic.clone()).or_default() += 1;
-        self.readers.insert(id, Reader::new(topic, from, now + OPEN_TIMEOUT));
+        self.readers
+            .insert(id, Reader::new(topic, from, now + OPEN_TIMEOUT));
         self.wake(now);
     }
 
     /// See `Topics::skip_to`.
     pub fn skip_to(&mut self, now: Instant, starts: &[LogStart]) {
         for reader in self.readers.values_mut() {
-            let Some(topic_id) = reader.topic_id.map(|id| id.to_string()) else { continue };
+            let Some(topic_id) = reader.topic_id.map(|id| id.to_string()) else {
+                continue;
+            };
             for start in starts.iter().filter(|start| start.topic_id == topic_id) {
                 reader.skip_to(start.index, start.offset);
             }
@@ -90,7 +93,9 @@ impl Readers {
 
     /// A reader takes this many more records.
     pub fn credit(&mut self, now: Instant, id: ReaderId, records: u32, queues: &mut Queues) {
-        let Some(reader) = self.readers.get_mut(&id) else { return };
+        let Some(reader) = self.readers.get_mut(&id) else {
+            return;
+        };
         reader.add_credit(records);
         if reader.give(now, id, queues) || records == 0 {
             self.wake(now);
@@ -99,7 +104,9 @@ impl Readers {
 
     /// Removes a reader.
     pub fn close(&mut self, net: &mut Net, id: ReaderId, queues: &mut Queues) {
-        let Some(reader) = self.readers.remove(&id) else { return };
+        let Some(reader) = self.readers.remove(&id) else {
+            return;
+        };
         if reader.opens_until.is_some() {
             queues.topic_done(id.0, Ok(false));
         }
@@ -135,7 +142,9 @@ impl Readers {
         let earlier = self.readers.iter().take_while(|(id, _)| id.0 < self.first);
         let mut left_out = None;
         for id in later.chain(earlier).map(|(id, _)| *id).collect::<Vec<_>>() {
-            if self.follow(now, net, id, queues, &is_busy) && !self.plan(now, net, id, &taken, &mut plans) {
+            if self.follow(now, net, id, queues, &is_busy)
+                && !self.plan(now, net, id, &taken, &mut plans)
+            {
                 left_out.get_or_insert(id.0);
             }
         }
@@ -154,7 +163,9 @@ impl Readers {
         queues: &mut Queues,
         is_busy: impl Fn(&str) -> bool,
     ) -> bool {
-        let Some(reader) = self.readers.get_mut(&id) else { return false };
+        let Some(reader) = self.readers.get_mut(&id) else {
+            return false;
+        };
         if reader.topic_id.is_none() && is_busy(reader.topic.as_str()) {
             return false;
         }
@@ -162,16 +173,21 @@ impl Readers {
             net.want_topic(now, &reader.topic);
         }
         let meta = net.topic(&reader.topic);
-        meta.into_iter().for_each(|meta| reader.follow(meta, id, queues));
+        meta.into_iter()
+            .for_each(|meta| reader.follow(meta, id, queues));
         if meta.is_some_and(|meta| meta.error == Some(ErrorCode::TopicAuthorizationFailed)) {
             self.warnings.add(denied(&reader.topic));
         }
         if let Some(until) = reader.opens_until {
             let is_located = |cursor: &Cursor| matches!(cursor.position, Position::At(_));
             let result = match meta.map(|meta| meta.error) {
-                Some(Some(error)) if !error.is_retriable() => Some(Err(Failure::Code(error).to_string())),
+                Some(Some(error)) if !error.is_retriable() => {
+                    Some(Err(Failure::Code(error).to_string()))
+                }
                 Some(_) if reader.cursors.values().all(is_located) => Some(Ok(false)),
-                _ => (until <= now).then(|| Err("a partition has had no leader for 30 s".to_owned())),
+                _ => {
+                    (until <= now).then(|| Err("a partition has had no leader for 30 s".to_owned()))
+                }
             };
             match result {
                 Some(result) => {
@@ -184,7 +200,11 @@ impl Readers {
         }
         let is_lasting =
             |error: ErrorCode| error == ErrorCode::UnknownTopicOrPartition || !error.is_retriable();
-        reader.end_drains(id, meta.and_then(|meta| meta.error).is_some_and(is_lasting), queues);
+        reader.end_drains(
+            id,
+            meta.and_then(|meta| meta.error).is_some_and(is_lasting),
+            queues,
+        );
         meta.is_some_and(|meta| meta.error.is_none())
     }
 
@@ -197,24 +217,48 @@ impl Readers {
         taken: &SortedSet<Route>,
         plans: &mut SortedMap<Route, Plan>,
     ) -> bool {
-        let Some(reader) = self.readers.get_mut(&id) else { return true };
-        let Some(topic_id) = reader.topic_id else { return true };
+        let Some(reader) = self.readers.get_mut(&id) else {
+            return true;
+        };
+        let Some(topic_id) = reader.topic_id else {
+            return true;
+        };
         let mut is_planned = true;
         for (&index, cursor) in &mut reader.cursors {
             self.due_at = earliest(self.due_at, Some(cursor.not_before).filter(|at| *at > now));
-            let Some(leader) = net.leader(&reader.topic, index).filter(|_| cursor.is_free(now)) else {
+            let Some(leader) = net
+                .leader(&reader.topic, index)
+                .filter(|_| cursor.is_free(now))
+            else {
                 continue;
             };
-            let partition = Partition { topic: reader.topic.clone(), topic_id, index };
-            let asked = Asked { partition, position: cursor.position, readers: Vec::new() };
+            let partition = Partition {
+                topic: reader.topic.clone(),
+                topic_id,
+                index,
+            };
+            let asked = Asked {
+                partition,
+                position: cursor.position,
+                readers: Vec::new(),
+            };
             if let Position::Sought(start) = cursor.position {
-                let Some(tag) = asked.partition.list_offset(now, net, timestamp_of(start)) else { continue };
-                self.lookups.insert(tag, Asked { readers: vec![id], ..asked });
+                let Some(tag) = asked.partition.list_offset(now, net, timestamp_of(start)) else {
+                    continue;
+                };
+                self.lookups.insert(
+                    tag,
+                    Asked {
+                        readers: vec![id],
+                        ..asked
+                    },
+                );
                 cursor.is_asking = true;
             } else if !taken.contains(&(leader, cursor.is_at_end)) {
                 let plan = plans.entry((leader, cursor.is_at_end)).or_default();
                 let asked = plan.entry((reader.topic.clone(), index)).or_insert(asked);
-                cursor.is_asking = asked.position == cursor.position && asked.partition.topic_id == topic_id;
+                cursor.is_asking =
+                    asked.position == cursor.position && asked.partition.topic_id == topic_id;
                 asked.readers.extend(cursor.is_asking.then_some(id));
                 is_planned &= cursor.is_asking;
                 // Of two offsets, at most one is the end.
@@ -228,8 +272,15 @@ impl Readers {
 
     fn fetch(&mut self, now: Instant, net: &mut Net, route: Route, plan: Plan) {
         let mut topics: Vec<FetchTopic> = Vec::new();
-        for Asked { partition, position, .. } in plan.values() {
-            let Position::At(offset) = *position else { continue };
+        for Asked {
+            partition,
+            position,
+            ..
+        } in plan.values()
+        {
+            let Position::At(offset) = *position else {
+                continue;
+            };
             let topic = partition.fetch_topic(
                 net.leader_epoch(&partition.topic, partition.index),
                 offset,
@@ -240,41 +291,81 @@ impl Readers {
                 None => topics.push(topic),
             }
         }
-        let (lane, wait) = if route.1 { (Lane::Join, FETCH_WAIT) } else { (Lane::Fetch, Duration::ZERO) };
+        let (lane, wait) = if route.1 {
+            (Lane::Join, FETCH_WAIT)
+        } else {
+            (Lane::Fetch, Duration::ZERO)
+        };
         let body = FetchRequest::default()
             .with_max_wait_ms(wait.as_millis() as i32)
             .with_min_bytes(1)
             .with_max_bytes(FETCH_BYTES)
             .with_isolation_level(1)
             .with_topics(topics);
-        let tag = net.send(now, route.0, lane, body.into(), TOPIC_ID_VERSION, wait + REQUEST_TIMEOUT);
+        let tag = net.send(
+            now,
+            route.0,
+            lane,
+            body.into(),
+            TOPIC_ID_VERSION,
+            wait + REQUEST_TIMEOUT,
+        );
         self.fetches.insert(tag, (route, plan));
     }
 
     /// Takes the response to a ListOffsets or a Fetch.
-    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer, queues: &mut Queues) {
+    pub fn answered(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        answer: Answer,
+        queues: &mut Queues,
+    ) {
         self.wake(now);
         if let Some(asked) = self.lookups.remove(&tag) {
             let found = listed(answer);
             return self.each_cursor(now, net, &asked, found.as_ref().err(), |reader, _| {
                 let cursor = reader.cursors.get_mut(&asked.partition.index);
-                cursor.into_iter().zip(&found).for_each(|(cursor, found)| cursor.located(now, *found));
+                cursor
+                    .into_iter()
+                    .zip(&found)
+                    .for_each(|(cursor, found)| cursor.located(now, *found));
             });
         }
-        let Some((_, mut plan)) = self.fetches.remove(&tag) else { return };
+        let Some((_, mut plan)) = self.fetches.remove(&tag) else {
+            return;
+        };
         let mut names = SortedMap::new();
-        names.extend(plan.values().map(|asked| (asked.partition.topic_id, asked.partition.topic.clone())));
-        let topics = if let Ok(Response::Fetch(body)) = answer { body.responses } else { Vec::new() };
+        names.extend(
+            plan.values()
+                .map(|asked| (asked.partition.topic_id, asked.partition.topic.clone())),
+        );
+        let topics = if let Ok(Response::Fetch(body)) = answer {
+            body.responses
+        } else {
+            Vec::new()
+        };
         for topic in topics {
             // A response has the id or the name.
-            let name = names.get(&topic.topic_id).filter(|_| topic.topic.is_empty());
+            let name = names
+                .get(&topic.topic_id)
+                .filter(|_| topic.topic.is_empty());
             let name = name.cloned().unwrap_or_else(|| topic.topic.as_str().into());
             for data in topic.partitions {
-                let Some(asked) = plan.remove(&(name.clone(), data.partition_index)) else { continue };
-                let from = if let Position::At(offset) = asked.position { offset } else { 0 };
+                let Some(asked) = plan.remove(&(name.clone(), data.partition_index)) else {
+                    continue;
+                };
+                let from = if let Position::At(offset) = asked.position {
+                    offset
+                } else {
+                    0
+                };
                 let fetched = Fetched::new(data, from);
                 self.each_cursor(now, net, &asked, fetched.as_ref().err(), |reader, id| {
-                    fetched.iter().for_each(|fetched| reader.fetched(asked.partition.index, fetched));
+                    fetched
+                        .iter()
+                        .for_each(|fetched| reader.fetched(asked.partition.index, fetched));
                     reader.give(now, id, queues);
                 });
             }
@@ -294,10 +385,14 @@ impl Readers {
         mut succeeded: impl FnMut(&mut Reader, ReaderId),
     ) {
         for id in &asked.readers {
-            let reader =
-                self.readers.get_mut(id).filter(|reader| reader.topic_id == Some(asked.partition.topic_id));
+            let reader = self
+                .readers
+                .get_mut(id)
+                .filter(|reader| reader.topic_id == Some(asked.partition.topic_id));
             let Some(reader) = reader else { continue };
-            let Some(cursor) = reader.cursors.get_mut(&asked.partition.index) else { continue };
+            let Some(cursor) = reader.cursors.get_mut(&asked.partition.index) else {
+                continue;
+            };
             cursor.is_asking = false;
             match failure {
                 None => succeeded(reader, *id),
@@ -318,7 +413,10 @@ impl Readers {
 
     /// How far each reader is.
     pub fn progress(&self) -> Vec<ReaderProgress<'_>> {
-        self.readers.iter().map(|(id, reader)| reader.progress(*id)).collect()
+        self.readers
+            .iter()
+            .map(|(id, reader)| reader.progress(*id))
+            .collect()
     }
 
     /// When `advance` is due.

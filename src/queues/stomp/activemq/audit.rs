@@ -29,12 +29,16 @@ pub(crate) fn audit(frame: &Frame, had_login: bool, queues: &mut Queues) {
                 false
             }
             (Place::Connect, b"host") => value != VHOST && queues.vhost(&text()).is_some(),
-            (Place::Connect, b"login") => !had_login && value != "guest" && queues.user(&text()).is_some(),
+            (Place::Connect, b"login") => {
+                !had_login && value != "guest" && queues.user(&text()).is_some()
+            }
             (Place::Publish, b"persistent") => value != "true" && value != "false",
             (Place::Publish, b"transformation" | b"JMSXUserID") | (Place::Nack, b"requeue") => true,
             // The other headers are the message's.
             (Place::Publish | Place::Nack, _) => false,
-            (Place::Subscribe, b"ack") => !matches!(&value[..], b"auto" | b"client" | b"client-individual"),
+            (Place::Subscribe, b"ack") => {
+                !matches!(&value[..], b"auto" | b"client" | b"client-individual")
+            }
             (Place::Subscribe, b"browser" | b"activemq.exclusive" | b"activemq.noLocal") => {
                 !is_boolean(value)
             }
@@ -52,7 +56,10 @@ pub(crate) fn audit(frame: &Frame, had_login: bool, queues: &mut Queues) {
 fn audit_destination(text: &str, place: Place, queues: &mut Queues) {
     let owner = format_args!("the STOMP destination '{text:.255}'");
     for (name, _) in options::parts(text, Destinations::has_prefix) {
-        if let Some(prefix) = RABBITMQ_PREFIXES.into_iter().find(|prefix| name.starts_with(prefix)) {
+        if let Some(prefix) = RABBITMQ_PREFIXES
+            .into_iter()
+            .find(|prefix| name.starts_with(prefix))
+        {
             queues.ignore_setting(Place::Destination, prefix, &owner);
         }
     }

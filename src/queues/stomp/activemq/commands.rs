@@ -2,7 +2,9 @@
 
 use bytes::Bytes;
 use tabmq_base::time::Duration;
-use tabmq_jms::{Client, ConsumerNumber, Context, Error, Link, Login, Sending, Subscription, Verdict};
+use tabmq_jms::{
+    Client, ConsumerNumber, Context, Error, Link, Login, Sending, Subscription, Verdict,
+};
 
 use super::audit::audit;
 use super::destinations::Destinations;
@@ -42,11 +44,17 @@ impl Stomp {
     ) -> Result<(), Error> {
         let command = String::from_utf8_lossy(&frame.command);
         let transaction = |doing: &str| {
-            required(frame, "transaction", &format!("Must specify the transaction you are {doing}"))
+            required(
+                frame,
+                "transaction",
+                &format!("Must specify the transaction you are {doing}"),
+            )
         };
         let fatal = match (&*command, client.client_id().is_some()) {
             ("CONNECT" | "STOMP", false) => self.connect(frame, reply, link, client, context),
-            ("CONNECT" | "STOMP", true) => Err(Error::new("Received a duplicate CONNECT or STOMP frame")),
+            ("CONNECT" | "STOMP", true) => {
+                Err(Error::new("Received a duplicate CONNECT or STOMP frame"))
+            }
             (_, false) => Err(Error::new(format!(
                 "Received an unexpected frame before CONNECT or STOMP frame: {command}"
             ))),
@@ -76,8 +84,11 @@ impl Stomp {
         context: &mut Context,
     ) -> Result<(), Error> {
         let accepted = frame.text("accept-version").unwrap_or_else(|| "1.0".into());
-        let is_accepted =
-            |version: &Version| accepted.split(',').any(|one| one.trim_ascii() == version.as_str());
+        let is_accepted = |version: &Version| {
+            accepted
+                .split(',')
+                .any(|one| one.trim_ascii() == version.as_str())
+        };
         let version = Version::ALL.into_iter().rfind(is_accepted).ok_or_else(|| {
             Error::new(format!(
                 "Invalid Protocol version[{accepted}], supported versions are: [1.2, 1.1, 1.0]"
@@ -85,13 +96,23 @@ impl Stomp {
         })?;
         let heartbeats = frame.text("heart-beat").unwrap_or_else(|| "0,0".into());
         let interval = |text: &str| text.trim_ascii().parse::<u32>().ok();
-        let intervals =
-            heartbeats.split_once(',').and_then(|(sends, wants)| interval(sends).zip(interval(wants)));
-        let (sends, wants) =
-            intervals.ok_or_else(|| Error::new(format!("Invalid heart-beat header:{heartbeats}")))?;
-        let (sends, wants) = if self.is_in_process { (0, 0) } else { (sends, wants) };
+        let intervals = heartbeats
+            .split_once(',')
+            .and_then(|(sends, wants)| interval(sends).zip(interval(wants)));
+        let (sends, wants) = intervals
+            .ok_or_else(|| Error::new(format!("Invalid heart-beat header:{heartbeats}")))?;
+        let (sends, wants) = if self.is_in_process {
+            (0, 0)
+        } else {
+            (sends, wants)
+        };
         let passcode = frame.text("passcode").unwrap_or_default();
-        tabmq_jms::authenticate(client, context.queues, frame.text("login").as_deref(), passcode.as_bytes())?;
+        tabmq_jms::authenticate(
+            client,
+            context.queues,
+            frame.text("login").as_deref(),
+            passcode.as_bytes(),
+        )?;
         let given_id = frame.text("client-id").filter(|id| !id.is_empty());
         let client_id = given_id.unwrap_or_else(|| context.queues.new_jms_id());
         let login = Login {
@@ -110,13 +131,33 @@ impl Stomp {
         Ok(())
     }
 
-    fn send(&mut self, frame: &Frame, client: &mut Client, context: &mut Context) -> Result<(), Error> {
-        let to = required(frame, "destination", "SEND received without a Destination specified!");
+    fn send(
+        &mut self,
+        frame: &Frame,
+        client: &mut Client,
+        context: &mut Context,
+    ) -> Result<(), Error> {
+        let to = required(
+            frame,
+            "destination",
+            "SEND received without a Destination specified!",
+        );
         let sent = to.and_then(|to| {
             let transaction = transaction_of(frame, client)?;
-            let to = self.destinations.parse(&String::from_utf8_lossy(to), client, context)?;
+            let to = self
+                .destinations
+                .parse(&String::from_utf8_lossy(to), client, context)?;
             let message = message::read(frame, &mut self.destinations, client, context)?;
-            client.send(Sending { to, message, bytes: frame.bytes, producer: None }, transaction, context)
+            client.send(
+                Sending {
+                    to,
+                    message,
+                    bytes: frame.bytes,
+                    producer: None,
+                },
+                transaction,
+                context,
+            )
         });
         // The COMMIT may be on its way already.
         if let (Err(error), Some(name)) = (&sent, frame.header("transaction")) {
@@ -125,7 +166,12 @@ impl Stomp {
         sent
     }
 
-    fn subscribe(&mut self, frame: &Frame, client: &mut Client, context: &mut Context) -> Result<(), Error> {
+    fn subscribe(
+        &mut self,
+        frame: &Frame,
+        client: &mut Client,
+        context: &mut Context,
+    ) -> Result<(), Error> {
         let frame = &options::with_headers(frame, Destinations::has_prefix)?;
         let id = self.subscription_id(frame, "SUBSCRIBE")?;
         if let Some(id) = id.filter(|id| self.by_id.contains_key(*id)) {
@@ -138,11 +184,22 @@ impl Stomp {
         let destination =
             destination.ok_or_else(|| Error::new("Invalid empty or 'null' Destination header"))?;
         let from = self.destinations.parse(&destination, client, context)?;
-        let is_true = |name| frame.header(name).is_some_and(|value| value.eq_ignore_ascii_case(b"true"));
-        let number = |name| frame.header(name).map(|value| message::number(name, value)).transpose();
+        let is_true = |name| {
+            frame
+                .header(name)
+                .is_some_and(|value| value.eq_ignore_ascii_case(b"true"))
+        };
+        let number = |name| {
+            frame
+                .header(name)
+                .map(|value| message::number(name, value))
+                .transpose()
+        };
         let (is_browser, durable) = (is_true("browser"), frame.text(SUBSCRIPTION_NAME));
         if is_browser && self.version == Version::V1_0 {
-            return Err(Error::new("Queue Browser feature only valid for Stomp v1.1+ clients!"));
+            return Err(Error::new(
+                "Queue Browser feature only valid for Stomp v1.1+ clients!",
+            ));
         }
         let prefetch = match number("activemq.prefetchSize")? {
             // STOMP can't pull, so a consumer without a prefetch would get nothing.
@@ -158,11 +215,15 @@ impl Stomp {
             _ => AckMode::Auto,
         };
         let id = id.map(|id| Bytes::copy_from_slice(id));
-        let selector = frame.text("selector").filter(|text| !text.trim_ascii().is_empty());
+        let selector = frame
+            .text("selector")
+            .filter(|text| !text.trim_ascii().is_empty());
         let subscription = Subscription {
             tag: id.clone().unwrap_or_default(),
             from: from.clone(),
-            selector: selector.map_or(String::new(), |text| [tabmq_selector::CONVERTING, &text].concat()),
+            selector: selector.map_or(String::new(), |text| {
+                [tabmq_selector::CONVERTING, &text].concat()
+            }),
             prefetch,
             is_auto: mode == AckMode::Auto,
             priority: number("activemq.priority")?.unwrap_or(0).clamp(-128, 127) as i8,
@@ -173,7 +234,8 @@ impl Stomp {
         };
         let number = client.subscribe(subscription, context)?;
         self.by_id.extend(id.clone().map(|id| (id, number)));
-        self.subscribers.insert(number, Subscriber { id, from, mode });
+        self.subscribers
+            .insert(number, Subscriber { id, from, mode });
         Ok(())
     }
 
@@ -183,11 +245,17 @@ impl Stomp {
         client: &mut Client,
         context: &mut Context,
     ) -> Result<(), Error> {
-        let number = match (self.subscription_id(frame, "UNSUBSCRIBE")?, frame.text("destination")) {
+        let number = match (
+            self.subscription_id(frame, "UNSUBSCRIBE")?,
+            frame.text("destination"),
+        ) {
             (Some(id), _) => self.by_id.get(id).copied(),
             (None, Some(destination)) => {
                 let from = self.destinations.parse(&destination, client, context)?;
-                self.subscribers.iter().find(|(_, it)| it.from == from).map(|(number, _)| *number)
+                self.subscribers
+                    .iter()
+                    .find(|(_, it)| it.from == from)
+                    .map(|(number, _)| *number)
             }
             (None, None) => {
                 return Err(Error::new(
@@ -200,16 +268,22 @@ impl Stomp {
             return client.remove_subscription(&client_id, &name, context);
         }
         let number = number.ok_or_else(|| Error::new("No subscription matched."))?;
-        self.subscribers.remove(&number).and_then(|subscriber| self.by_id.remove(&subscriber.id?));
+        self.subscribers
+            .remove(&number)
+            .and_then(|subscriber| self.by_id.remove(&subscriber.id?));
         client.unsubscribe(&[number], u64::MAX, context);
         Ok(())
     }
 
-    fn subscription_id<'a>(&self, frame: &'a Frame, command: &str) -> Result<Option<&'a Bytes>, Error> {
+    fn subscription_id<'a>(
+        &self,
+        frame: &'a Frame,
+        command: &str,
+    ) -> Result<Option<&'a Bytes>, Error> {
         match frame.header("id") {
-            None if self.version > Version::V1_0 => {
-                Err(Error::new(format!("{command} received without a subscription id!")))
-            }
+            None if self.version > Version::V1_0 => Err(Error::new(format!(
+                "{command} received without a subscription id!"
+            ))),
             Some(id) if id.len() > tabmq_jms::limits::NAME_BYTES_MAX => {
                 Err(Error::new("The subscription id is too long"))
             }
@@ -232,11 +306,20 @@ impl Stomp {
         let transaction = transaction_of(frame, client)?;
         let (number, sequence) = found.ok_or_else(|| {
             let id = frame.text("message-id").unwrap_or_else(|| "null".into());
-            Error::new(format!("Unexpected {command} received for message-id [{id}]"))
+            Error::new(format!(
+                "Unexpected {command} received for message-id [{id}]"
+            ))
         })?;
-        let is_cumulative =
-            !is_nack && self.subscribers.get(&number).is_some_and(|it| it.mode == AckMode::Client);
-        let verdict = if is_nack { Verdict::Reject(None) } else { Verdict::Ack };
+        let is_cumulative = !is_nack
+            && self
+                .subscribers
+                .get(&number)
+                .is_some_and(|it| it.mode == AckMode::Client);
+        let verdict = if is_nack {
+            Verdict::Reject(None)
+        } else {
+            Verdict::Ack
+        };
         client.settle(
             number,
             if is_cumulative { 0 } else { sequence }..=sequence,
@@ -253,18 +336,26 @@ impl Stomp {
         frame: &Frame,
         client: &Client,
     ) -> Result<Option<(ConsumerNumber, u64)>, Error> {
-        let lacks = |what: &str| Error::new(format!("{command} received without {what} acknowledge!"));
+        let lacks =
+            |what: &str| Error::new(format!("{command} received without {what} acknowledge!"));
         if self.version == Version::V1_2 {
-            let id = frame
-                .text("id")
-                .ok_or_else(|| lacks(if command == "ACK" { "a ack id for" } else { "an ack header to" }))?;
+            let id = frame.text("id").ok_or_else(|| {
+                lacks(if command == "ACK" {
+                    "a ack id for"
+                } else {
+                    "an ack header to"
+                })
+            })?;
             let named = id
                 .split_once('-')
                 .and_then(|(number, sequence)| number.parse().ok().zip(sequence.parse().ok()));
             return Ok(named.filter(|(number, sequence)| client.holds(*number, *sequence)));
         }
-        let id = frame.header("message-id").ok_or_else(|| lacks("a message-id to"))?;
-        let in_consumer = |number: &ConsumerNumber| Some((*number, client.find(*number, id, None)?));
+        let id = frame
+            .header("message-id")
+            .ok_or_else(|| lacks("a message-id to"))?;
+        let in_consumer =
+            |number: &ConsumerNumber| Some((*number, client.find(*number, id, None)?));
         match frame.header("subscription") {
             Some(subscription) => Ok(self.by_id.get(subscription).and_then(in_consumer)),
             None if self.version == Version::V1_1 => Err(lacks("a subscription id for")),
@@ -274,9 +365,15 @@ impl Stomp {
 }
 
 fn required<'a>(frame: &'a Frame, name: &str, refusal: &str) -> Result<&'a [u8], Error> {
-    frame.header(name).map(|value| &value[..]).ok_or_else(|| Error::new(refusal))
+    frame
+        .header(name)
+        .map(|value| &value[..])
+        .ok_or_else(|| Error::new(refusal))
 }
 
 fn transaction_of<'a>(frame: &'a Frame, client: &mut Client) -> Result<Option<&'a [u8]>, Error> {
-    frame.header("transaction").map(|name| client.check_transaction(name).map(|()| &name[..])).transpose()
+    frame
+        .header("transaction")
+        .map(|name| client.check_transaction(name).map(|()| &name[..]))
+        .transpose()
 }

@@ -7,9 +7,16 @@ use tabmq_jms::{Address, AddressKind, Client, Context, Error};
 use super::options;
 
 /// By `AddressKind`.
-const PREFIXES: [&str; 4] = ["/queue/", "/topic/", "/remote-temp-queue/", "/remote-temp-topic/"];
-const OWN_PREFIXES: [(&str, AddressKind); 2] =
-    [("/temp-queue/", AddressKind::TempQueue), ("/temp-topic/", AddressKind::TempTopic)];
+const PREFIXES: [&str; 4] = [
+    "/queue/",
+    "/topic/",
+    "/remote-temp-queue/",
+    "/remote-temp-topic/",
+];
+const OWN_PREFIXES: [(&str, AddressKind); 2] = [
+    ("/temp-queue/", AddressKind::TempQueue),
+    ("/temp-topic/", AddressKind::TempTopic),
+];
 
 /// The temporary destinations of a connection.
 #[derive(Debug, Clone, Default)]
@@ -36,7 +43,10 @@ impl Destinations {
     ) -> Result<Vec<Address>, Error> {
         let parts = options::parts(text, Self::has_prefix).map(|(name, _)| name);
         // One more than the limit is enough for the refusal.
-        parts.take(PARTS_MAX + 1).map(|part| self.parse_part(part, client, context)).collect()
+        parts
+            .take(PARTS_MAX + 1)
+            .map(|part| self.parse_part(part, client, context))
+            .collect()
     }
 
     fn parse_part(
@@ -46,12 +56,18 @@ impl Destinations {
         context: &mut Context,
     ) -> Result<Address, Error> {
         let mut known = AddressKind::ALL.into_iter().zip(PREFIXES);
-        if let Some(address) =
-            known.find_map(|(kind, it)| Some(Address { kind, name: text.strip_prefix(it)?.into() }))
-        {
+        if let Some(address) = known.find_map(|(kind, it)| {
+            Some(Address {
+                kind,
+                name: text.strip_prefix(it)?.into(),
+            })
+        }) {
             return Ok(address);
         }
-        let Some((_, kind)) = OWN_PREFIXES.into_iter().find(|(prefix, _)| text.starts_with(prefix)) else {
+        let Some((_, kind)) = OWN_PREFIXES
+            .into_iter()
+            .find(|(prefix, _)| text.starts_with(prefix))
+        else {
             return Ok(Address::parse(text, AddressKind::Queue));
         };
         if let Some(address) = self.by_name.get(text) {
@@ -62,7 +78,10 @@ impl Destinations {
                 "A temporary destination's name has at most {NAME_BYTES_MAX} bytes"
             )));
         }
-        let address = Address { kind, name: context.queues.new_jms_id().into() };
+        let address = Address {
+            kind,
+            name: context.queues.new_jms_id().into(),
+        };
         client.add_destination(&address, context)?;
         self.by_name.insert(text.to_owned(), address.clone());
         self.names.insert(address.clone(), text.to_owned());

@@ -55,15 +55,21 @@ pub(crate) fn read(
             b"type" | b"JMSType" => message.kind = Some(value.clone()),
             b"correlation-id" | b"JMSCorrelationID" => message.correlation_id = Some(value.clone()),
             b"reply-to" if Destinations::has_prefix(&text()) => {
-                message.reply_to = destinations.parse(&text(), client, context)?.into_iter().next();
+                message.reply_to = destinations
+                    .parse(&text(), client, context)?
+                    .into_iter()
+                    .next();
             }
-            b"JMSXGroupSeq" => message
-                .properties
-                .0
-                .push((name.clone(), Value::I32(number()?.clamp(-1, i32::MAX.into()) as i32))),
+            b"JMSXGroupSeq" => message.properties.0.push((
+                name.clone(),
+                Value::I32(number()?.clamp(-1, i32::MAX.into()) as i32),
+            )),
             b"JMSXUserID" => {}
             _ if OWN.iter().any(|own| name == own) => {}
-            _ => message.properties.0.push((name.clone(), Value::Text(value.clone()))),
+            _ => message
+                .properties
+                .0
+                .push((name.clone(), Value::Text(value.clone()))),
         }
     }
     Ok(message)
@@ -71,9 +77,11 @@ pub(crate) fn read(
 
 pub(crate) fn number(name: &str, value: &Bytes) -> Result<i64, Error> {
     let text = String::from_utf8_lossy(value);
-    text.trim_ascii()
-        .parse()
-        .map_err(|_| Error::new(format!("The header {name} must be a whole number, not '{text}'")))
+    text.trim_ascii().parse().map_err(|_| {
+        Error::new(format!(
+            "The header {name} must be a whole number, not '{text}'"
+        ))
+    })
 }
 
 fn body_kind(frame: &Frame) -> Result<BodyKind, Error> {
@@ -88,9 +96,23 @@ fn body_kind(frame: &Frame) -> Result<BodyKind, Error> {
 
 /// Writes the rest of a frame that has its `subscription` and its `ack`.
 pub(crate) fn write(frame: &mut Writer, dispatch: &Dispatch, destinations: &Destinations) {
-    let Dispatch { message, destination, redeliveries, is_first_of_group, .. } = dispatch;
-    let is_text = matches!(message.body_kind, BodyKind::Text | BodyKind::NoText | BodyKind::None);
-    let original = Vec::from_iter(message.original_destination.iter().map(|part| destinations.name(part)));
+    let Dispatch {
+        message,
+        destination,
+        redeliveries,
+        is_first_of_group,
+        ..
+    } = dispatch;
+    let is_text = matches!(
+        message.body_kind,
+        BodyKind::Text | BodyKind::NoText | BodyKind::None
+    );
+    let original = Vec::from_iter(
+        message
+            .original_destination
+            .iter()
+            .map(|part| destinations.name(part)),
+    );
     frame
         .header("destination", destinations.name(destination))
         .header("message-id", &message.id)
@@ -100,9 +122,15 @@ pub(crate) fn write(frame: &mut Writer, dispatch: &Dispatch, destinations: &Dest
         .optional("persistent", message.is_persistent.then_some("true"))
         .optional("redelivered", (*redeliveries > 0).then_some("true"))
         .optional("correlation-id", message.correlation_id.as_ref())
-        .optional("reply-to", message.reply_to.as_ref().map(|to| destinations.name(to)))
+        .optional(
+            "reply-to",
+            message.reply_to.as_ref().map(|to| destinations.name(to)),
+        )
         .optional("type", message.kind.as_ref())
-        .optional("original-destination", (!original.is_empty()).then(|| original.join(",")))
+        .optional(
+            "original-destination",
+            (!original.is_empty()).then(|| original.join(",")),
+        )
         .optional(fields::FIRST_OF_GROUP, is_first_of_group.then_some("true"))
         .optional(
             "content-length",
@@ -128,10 +156,15 @@ pub(crate) fn write(frame: &mut Writer, dispatch: &Dispatch, destinations: &Dest
 fn printed(value: &Value) -> String {
     match value {
         Value::Binary(bytes) => String::from_utf8_lossy(bytes).into_owned(),
-        Value::Array(values) => format!("[{}]", Vec::from_iter(values.iter().map(printed)).join(", ")),
+        Value::Array(values) => format!(
+            "[{}]",
+            Vec::from_iter(values.iter().map(printed)).join(", ")
+        ),
         Value::Table(table) => {
-            let pairs =
-                table.0.iter().map(|(name, it)| format!("{}={}", String::from_utf8_lossy(name), printed(it)));
+            let pairs = table
+                .0
+                .iter()
+                .map(|(name, it)| format!("{}={}", String::from_utf8_lossy(name), printed(it)));
             format!("{{{}}}", Vec::from_iter(pairs).join(", "))
         }
         _ => fields::operand(value).to_string(),

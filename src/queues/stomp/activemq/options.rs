@@ -16,34 +16,53 @@ const HEADERS: [(&str, &str); 5] = [
 
 /// The parts of a composite destination, each as its name and its query. A query may contain commas, as a selector does, so only
 /// a comma before a prefix such as `/queue/` ends it.
-pub(super) fn parts(text: &str, has_prefix: fn(&str) -> bool) -> impl Iterator<Item = (&str, &str)> {
+pub(super) fn parts(
+    text: &str,
+    has_prefix: fn(&str) -> bool,
+) -> impl Iterator<Item = (&str, &str)> {
     let mut rest = Some(text);
     let parts = std::iter::from_fn(move || {
         let text = rest.take()?;
-        let Some(end) = text.find([',', '?']) else { return Some((text, "")) };
+        let Some(end) = text.find([',', '?']) else {
+            return Some((text, ""));
+        };
         let (name, after) = (&text[..end], &text[end + 1..]);
         if text[end..].starts_with(',') {
             rest = Some(after);
             return Some((name, ""));
         }
-        let next = after.match_indices(',').map(|(at, _)| at).find(|at| has_prefix(&after[at + 1..]));
+        let next = after
+            .match_indices(',')
+            .map(|(at, _)| at)
+            .find(|at| has_prefix(&after[at + 1..]));
         rest = next.map(|at| &after[at + 1..]);
         Some((name, &after[..next.unwrap_or(after.len())]))
     });
-    parts.map(|(name, query)| (name.trim_ascii(), query)).filter(|(name, _)| !name.is_empty())
+    parts
+        .map(|(name, query)| (name.trim_ascii(), query))
+        .filter(|(name, _)| !name.is_empty())
 }
 
 /// The names and decoded values of the options of all parts.
-pub(super) fn options(text: &str, has_prefix: fn(&str) -> bool) -> impl Iterator<Item = (&str, Bytes)> {
-    let pairs =
-        parts(text, has_prefix).flat_map(|(_, query)| query.split('&')).filter(|pair| !pair.is_empty());
-    let pairs = pairs.take(HEADERS_MAX).map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+pub(super) fn options(
+    text: &str,
+    has_prefix: fn(&str) -> bool,
+) -> impl Iterator<Item = (&str, Bytes)> {
+    let pairs = parts(text, has_prefix)
+        .flat_map(|(_, query)| query.split('&'))
+        .filter(|pair| !pair.is_empty());
+    let pairs = pairs
+        .take(HEADERS_MAX)
+        .map(|pair| pair.split_once('=').unwrap_or((pair, "")));
     pairs.map(|(name, value)| (name.trim_ascii(), decoded(value.as_bytes())))
 }
 
 /// The header of SUBSCRIBE that an option stands for.
 pub(super) fn header_of(option: &str) -> Option<&'static str> {
-    HEADERS.iter().find(|(name, _)| *name == option).map(|(_, header)| *header)
+    HEADERS
+        .iter()
+        .find(|(name, _)| *name == option)
+        .map(|(_, header)| *header)
 }
 
 /// A SUBSCRIBE frame with its destination's options as further headers. A header that it has already takes precedence.
@@ -94,7 +113,10 @@ mod tests {
         for (text, expected) in [
             ("a, b,,", &[("a", ""), ("b", "")][..]),
             ("a,b?x=1", &[("a", ""), ("b", "x=1")]),
-            ("a?s=n IN (1,2),/queue/b?y=?", &[("a", "s=n IN (1,2)"), ("/queue/b", "y=?")]),
+            (
+                "a?s=n IN (1,2),/queue/b?y=?",
+                &[("a", "s=n IN (1,2)"), ("/queue/b", "y=?")],
+            ),
             ("?x=1", &[]),
         ] {
             assert_eq!(Vec::from_iter(parts(text, has_prefix)), expected, "{text}");
@@ -104,8 +126,18 @@ mod tests {
     #[test]
     fn a_bad_number_is_blamed_on_its_option() {
         for option in ["consumer.prefetchSize", "consumer.priority"] {
-            let headers = vec![("destination".into(), format!("/queue/a?{option}=abc").into())];
-            let error = with_headers(&Frame { headers, ..Frame::default() }, has_prefix).unwrap_err();
+            let headers = vec![(
+                "destination".into(),
+                format!("/queue/a?{option}=abc").into(),
+            )];
+            let error = with_headers(
+                &Frame {
+                    headers,
+                    ..Frame::default()
+                },
+                has_prefix,
+            )
+            .unwrap_err();
             assert_eq!(
                 error.text,
                 format!("The destination option {option} must be a whole number, not 'abc'")
@@ -116,6 +148,13 @@ mod tests {
     #[test]
     fn values_are_decoded() {
         let found = Vec::from_iter(options("a?s=n+%3e%3D+1&&t=LIKE 'a%'&flag", has_prefix));
-        assert_eq!(found, [("s", "n >= 1".into()), ("t", "LIKE 'a%'".into()), ("flag", Bytes::new())]);
+        assert_eq!(
+            found,
+            [
+                ("s", "n >= 1".into()),
+                ("t", "LIKE 'a%'".into()),
+                ("flag", Bytes::new())
+            ]
+        );
     }
 }

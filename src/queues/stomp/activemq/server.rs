@@ -56,7 +56,12 @@ pub struct Stomp {
 
 impl Wire for Stomp {
     fn read(&mut self, link: &mut Link, client: &mut Client, context: &mut Context) -> Progress {
-        let Some(frame) = self.blocked.take().map(Ok).or_else(|| self.next_frame(link).transpose()) else {
+        let Some(frame) = self
+            .blocked
+            .take()
+            .map(Ok)
+            .or_else(|| self.next_frame(link).transpose())
+        else {
             return Progress::Incomplete;
         };
         let mut reply = Reply::default();
@@ -66,9 +71,13 @@ impl Wire for Stomp {
                 return Progress::Blocked;
             }
             Ok(frame) => {
-                reply.receipt = frame.header("receipt").map(|receipt| Bytes::copy_from_slice(receipt));
+                reply.receipt = frame
+                    .header("receipt")
+                    .map(|receipt| Bytes::copy_from_slice(receipt));
                 client.begin_request(
-                    reply.receipt.is_some() || client.client_id().is_none() || frame.command == "DISCONNECT",
+                    reply.receipt.is_some()
+                        || client.client_id().is_none()
+                        || frame.command == "DISCONNECT",
                 );
                 self.handle(&frame, &mut reply, link, client, context)
             }
@@ -99,20 +108,36 @@ impl Wire for Stomp {
                 }
             }
             Event::Message(dispatch) => {
-                let Some(subscriber) = self.subscribers.get(&dispatch.consumer) else { return };
+                let Some(subscriber) = self.subscribers.get(&dispatch.consumer) else {
+                    return;
+                };
                 let has_ack = self.version == Version::V1_2 && subscriber.mode != AckMode::Auto;
                 let mut frame = Writer::new(to, self.version, "MESSAGE");
                 frame.optional("subscription", subscriber.id.as_ref());
-                frame
-                    .optional("ack", has_ack.then(|| format!("{}-{}", dispatch.consumer, dispatch.sequence)));
+                frame.optional(
+                    "ack",
+                    has_ack.then(|| format!("{}-{}", dispatch.consumer, dispatch.sequence)),
+                );
                 message::write(&mut frame, &dispatch, &self.destinations);
             }
             Event::Nothing(consumer) => {
-                let Some(subscriber) = self.subscribers.get(&consumer) else { return };
-                let from = Vec::from_iter(subscriber.from.iter().map(|part| self.destinations.name(part)));
+                let Some(subscriber) = self.subscribers.get(&consumer) else {
+                    return;
+                };
+                let from = Vec::from_iter(
+                    subscriber
+                        .from
+                        .iter()
+                        .map(|part| self.destinations.name(part)),
+                );
                 let mut frame = Writer::new(to, self.version, "MESSAGE");
-                frame.optional("subscription", subscriber.id.as_ref()).header("destination", from.join(","));
-                frame.header("message-id", "0").header("browser", "end").end(&[]);
+                frame
+                    .optional("subscription", subscriber.id.as_ref())
+                    .header("destination", from.join(","));
+                frame
+                    .header("message-id", "0")
+                    .header("browser", "end")
+                    .end(&[]);
             }
             Event::Closed(reason) => {
                 self.write_reply(to, &Reply::default(), Err(Error::new(reason)));
@@ -129,13 +154,18 @@ impl Wire for Stomp {
 impl Stomp {
     /// `is_in_process`: the host reports the client's end, so there are no heartbeats.
     pub fn new(is_in_process: bool) -> Self {
-        Self { is_in_process, ..Self::default() }
+        Self {
+            is_in_process,
+            ..Self::default()
+        }
     }
 
     fn next_frame(&mut self, link: &mut Link) -> Result<Option<Frame>, &'static str> {
         link.input.advance(self.splitter.padding(&link.input));
         let measured = self.splitter.measure(&link.input)?;
-        measured.map(|(head, whole)| Frame::read(link.take(whole), head, self.version)).transpose()
+        measured
+            .map(|(head, whole)| Frame::read(link.take(whole), head, self.version))
+            .transpose()
     }
 
     fn write_reply(&self, to: &mut Vec<u8>, reply: &Reply, result: Result<(), Error>) {
@@ -145,8 +175,12 @@ impl Stomp {
                 text.truncate(text.floor_char_boundary(ERROR_BYTES_MAX));
                 let text = text.replace('\0', " ");
                 let mut frame = Writer::new(to, self.version, "ERROR");
-                frame.header("message", &text).optional("receipt-id", receipt);
-                frame.header("content-type", "text/plain").end(text.as_bytes());
+                frame
+                    .header("message", &text)
+                    .optional("receipt-id", receipt);
+                frame
+                    .header("content-type", "text/plain")
+                    .end(text.as_bytes());
             }
             (Ok(()), Some((session, heartbeats))) => Writer::new(to, Version::V1_0, "CONNECTED")
                 .header("server", format!("ActiveMQ/{ACTIVEMQ_VERSION} (tabmq)"))
@@ -157,7 +191,9 @@ impl Stomp {
                 .optional("receipt-id", receipt)
                 .end(&[]),
             (Ok(()), None) if receipt.is_some() => {
-                Writer::new(to, self.version, "RECEIPT").optional("receipt-id", receipt).end(&[]);
+                Writer::new(to, self.version, "RECEIPT")
+                    .optional("receipt-id", receipt)
+                    .end(&[]);
             }
             (Ok(()), None) => {}
         }

@@ -12,7 +12,9 @@ pub fn audit_subscribe(frame: &Frame, from: &Destination, queues: &mut Queues) {
     for (name, value) in &frame.headers {
         let name = String::from_utf8_lossy(name);
         let has_effect = match &*name {
-            "destination" | "id" | "ack" | "prefetch-count" | "x-priority" | "x-stream-filter" => true,
+            "destination" | "id" | "ack" | "prefetch-count" | "x-priority" | "x-stream-filter" => {
+                true
+            }
             "receipt" | "content-length" => true,
             "x-stream-match-unfiltered" => boolean(value).is_some(),
             "x-stream-offset" => stream_offset(frame).is_ok_and(|offset| offset.is_some()),

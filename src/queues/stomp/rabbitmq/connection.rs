@@ -66,7 +66,10 @@ impl Connection {
         self.link.receive(now, bytes);
         self.read(queues);
         if self.link.input.len() > UNREAD_BYTES_MAX {
-            self.refuse(Refusal::too_many("bytes that wait to be read", UNREAD_BYTES_MAX), queues);
+            self.refuse(
+                Refusal::too_many("bytes that wait to be read", UNREAD_BYTES_MAX),
+                queues,
+            );
             self.close_if_drained(queues);
         }
     }
@@ -86,13 +89,20 @@ impl Connection {
                 self.message_bytes += to.len() - before;
             }
             (State::Connected(session), Output::Barrier(_)) => session.barrier(to, queues),
-            (State::Connected(session), Output::Confirm { ticket, accepted, .. }) => {
+            (
+                State::Connected(session),
+                Output::Confirm {
+                    ticket, accepted, ..
+                },
+            ) => {
                 session.confirm(ticket, accepted, to, queues);
             }
             (State::Connected(session), Output::Cancelled(_, consumer)) => {
                 session.cancelled(consumer, queues)
             }
-            (State::Connected(session), Output::Failed(_, error)) => session.refuse(error.into(), queues),
+            (State::Connected(session), Output::Failed(_, error)) => {
+                session.refuse(error.into(), queues)
+            }
         }
         self.resume(now, queues);
     }
@@ -116,8 +126,16 @@ impl Connection {
         }
         if self.link.is_closed() {
             // A receipt would claim a commit that has not happened, but an error is still true.
-            let end = if let State::Connected(session) = &mut self.state { session.end.take() } else { None };
-            self.close(&if let Some(End::Error(refusal)) = end { refusal.to_bytes() } else { Vec::new() });
+            let end = if let State::Connected(session) = &mut self.state {
+                session.end.take()
+            } else {
+                None
+            };
+            self.close(&if let Some(End::Error(refusal)) = end {
+                refusal.to_bytes()
+            } else {
+                Vec::new()
+            });
         }
     }
 
@@ -130,7 +148,10 @@ impl Connection {
 
     /// When `tick` is due. Each call may change it, `take_bytes` too.
     pub fn deadline(&self) -> Option<Instant> {
-        earliest(self.link.deadline(), self.flow.deadline(self.has_unread_replies()))
+        earliest(
+            self.link.deadline(),
+            self.flow.deadline(self.has_unread_replies()),
+        )
     }
 
     /// Moves the deadlines back after the process was paused.
@@ -168,7 +189,11 @@ impl Connection {
         if self.flow.excuses_silence() {
             self.link.excuse_silence(now);
         }
-        if self.stalled.is_some() { self.read(queues) } else { self.close_if_drained(queues) }
+        if self.stalled.is_some() {
+            self.read(queues)
+        } else {
+            self.close_if_drained(queues)
+        }
     }
 
     fn read(&mut self, queues: &mut Queues) {
@@ -176,7 +201,9 @@ impl Connection {
             let frame = match self.next_frame() {
                 Ok(Some(frame)) => frame,
                 Ok(None) => break,
-                Err(why) => break self.refuse(Refusal::new("Malformed frame", why).fatal(), queues),
+                Err(why) => {
+                    break self.refuse(Refusal::new("Malformed frame", why).fatal(), queues);
+                }
             };
             if self.stalls(&frame) {
                 return self.stalled = Some(frame);
@@ -200,25 +227,42 @@ impl Connection {
         }
         let input = &mut self.link.input;
         // RabbitMQ also skips zero bytes between frames.
-        input.advance(input.iter().take_while(|byte| **byte == 0 || byte.is_ascii_whitespace()).count());
+        input.advance(
+            input
+                .iter()
+                .take_while(|byte| **byte == 0 || byte.is_ascii_whitespace())
+                .count(),
+        );
         let measured = self.splitter.measure(input)?;
-        measured.map(|(head, whole)| headers::read(self.link.take(whole), head, version)).transpose()
+        measured
+            .map(|(head, whole)| headers::read(self.link.take(whole), head, version))
+            .transpose()
     }
 
     fn stalls(&mut self, frame: &Frame) -> bool {
-        let session = if let State::Connected(session) = &self.state { Some(session) } else { None };
-        let is_busy =
-            session.is_some_and(|it| it.is_finding_topic || it.pending_replies() >= PENDING_ANSWERS_MAX);
+        let session = if let State::Connected(session) = &self.state {
+            Some(session)
+        } else {
+            None
+        };
+        let is_busy = session
+            .is_some_and(|it| it.is_finding_topic || it.pending_replies() >= PENDING_ANSWERS_MAX);
         let is_blocked = self.link.is_blocked && session.is_some_and(|it| it.is_publishing(frame));
-        self.flow.stalls(self.has_unread_replies(), is_busy, is_blocked)
+        self.flow
+            .stalls(self.has_unread_replies(), is_busy, is_blocked)
     }
 
     fn handle(&mut self, frame: Frame, queues: &mut Queues) {
         match &mut self.state {
-            State::Connecting(login) => match login.connect(frame, self.id, &mut self.link, queues) {
+            State::Connecting(login) => match login.connect(frame, self.id, &mut self.link, queues)
+            {
                 Ok((version, name)) => {
-                    let id = SessionId { connection: self.id, number: 1 };
-                    self.state = State::Connected(Box::new(Session::open(id, name, version, queues)));
+                    let id = SessionId {
+                        connection: self.id,
+                        number: 1,
+                    };
+                    self.state =
+                        State::Connected(Box::new(Session::open(id, name, version, queues)));
                 }
                 Err(refusal) => self.refuse(refusal, queues),
             },
@@ -230,13 +274,17 @@ impl Connection {
     fn refuse(&mut self, refusal: Refusal, queues: &mut Queues) {
         match &mut self.state {
             State::Connected(session) => session.refuse(refusal, queues),
-            State::Connecting(_) if !refusal.is_fatal => self.link.output.extend(refusal.to_bytes()),
+            State::Connecting(_) if !refusal.is_fatal => {
+                self.link.output.extend(refusal.to_bytes())
+            }
             _ => self.close(&refusal.to_bytes()),
         }
     }
 
     fn close_if_drained(&mut self, queues: &mut Queues) {
-        let State::Connected(session) = &self.state else { return };
+        let State::Connected(session) = &self.state else {
+            return;
+        };
         let Some(end) = &session.end else { return };
         self.link.drain(self.flow.now);
         self.link.input.clear();
@@ -254,7 +302,10 @@ impl Connection {
     }
 
     fn close(&mut self, last_frame: &[u8]) {
-        if !matches!(std::mem::replace(&mut self.state, State::Closed), State::Closed) {
+        if !matches!(
+            std::mem::replace(&mut self.state, State::Closed),
+            State::Closed
+        ) {
             self.link.output.extend_from_slice(last_frame);
         }
         (self.stalled, self.flow.stall) = (None, None);

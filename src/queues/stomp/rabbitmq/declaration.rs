@@ -12,8 +12,12 @@ use crate::frame::Frame;
 
 pub const SUBSCRIPTION_PREFIX: &str = "stomp-subscription-";
 /// The queue arguments that a header can set.
-const TEXT_ARGUMENTS: [&str; 4] =
-    ["x-queue-type", "x-dead-letter-exchange", "x-dead-letter-routing-key", "x-max-age"];
+const TEXT_ARGUMENTS: [&str; 4] = [
+    "x-queue-type",
+    "x-dead-letter-exchange",
+    "x-dead-letter-routing-key",
+    "x-max-age",
+];
 const NUMBER_ARGUMENTS: [&str; 7] = [
     "x-expires",
     "x-message-ttl",
@@ -26,8 +30,10 @@ const NUMBER_ARGUMENTS: [&str; 7] = [
 
 /// True for a header that `queue_spec` reads.
 pub fn describes_queue(header: &str) -> bool {
-    matches!(header, "durable" | "persistent" | "auto-delete" | "exclusive")
-        || TEXT_ARGUMENTS.contains(&header)
+    matches!(
+        header,
+        "durable" | "persistent" | "auto-delete" | "exclusive"
+    ) || TEXT_ARGUMENTS.contains(&header)
         || NUMBER_ARGUMENTS.contains(&header)
 }
 
@@ -46,8 +52,9 @@ pub fn queue_spec(frame: &Frame, destination: &Destination) -> Result<QueueSpec,
             _ => {}
         }
     }
-    let durable = durable
-        .ok_or_else(|| Refusal::unparsable("The headers durable and persistent must be true or false"))?;
+    let durable = durable.ok_or_else(|| {
+        Refusal::unparsable("The headers durable and persistent must be true or false")
+    })?;
     let mut arguments = Table::default();
     for name in TEXT_ARGUMENTS {
         if let Some(text) = frame.text(name) {
@@ -60,7 +67,12 @@ pub fn queue_spec(frame: &Frame, destination: &Destination) -> Result<QueueSpec,
         }
     }
     let [exclusive, auto_delete] = [exclusive, auto_delete].map(|given| given.unwrap_or(!durable));
-    Ok(QueueSpec { durable, exclusive, auto_delete, arguments })
+    Ok(QueueSpec {
+        durable,
+        exclusive,
+        auto_delete,
+        arguments,
+    })
 }
 
 /// The arguments of a subscription's consumer.
@@ -70,30 +82,49 @@ pub fn consumer_arguments(frame: &Frame) -> Result<Table, Refusal> {
         ("x-stream-offset", stream_offset(frame)?),
         (
             "x-stream-filter",
-            filter.map(|it| Value::Array(it.split(|byte| *byte == b',').map(Value::text).collect())),
+            filter
+                .map(|it| Value::Array(it.split(|byte| *byte == b',').map(Value::text).collect())),
         ),
-        ("x-stream-match-unfiltered", flag(frame, "x-stream-match-unfiltered").map(Value::Bool)),
-        ("x-priority", number_in(frame, "x-priority")?.map(Value::I32)),
+        (
+            "x-stream-match-unfiltered",
+            flag(frame, "x-stream-match-unfiltered").map(Value::Bool),
+        ),
+        (
+            "x-priority",
+            number_in(frame, "x-priority")?.map(Value::I32),
+        ),
     ];
-    Ok(arguments.into_iter().filter_map(|(name, value)| Some((name, value?))).collect())
+    Ok(arguments
+        .into_iter()
+        .filter_map(|(name, value)| Some((name, value?)))
+        .collect())
 }
 
 /// `None` also for a form that RabbitMQ ignores, such as a number without `offset=`.
 pub fn stream_offset(frame: &Frame) -> Result<Option<Value>, Refusal> {
-    let Some(text) = frame.header("x-stream-offset") else { return Ok(None) };
-    let value = match (text.strip_prefix(b"offset="), text.strip_prefix(b"timestamp=")) {
+    let Some(text) = frame.header("x-stream-offset") else {
+        return Ok(None);
+    };
+    let value = match (
+        text.strip_prefix(b"offset="),
+        text.strip_prefix(b"timestamp="),
+    ) {
         (Some(offset), _) => number(offset).map(Value::I64),
         (_, Some(seconds)) => number(seconds).map(Value::Timestamp),
-        _ => return Ok(matches!(&text[..], b"first" | b"last" | b"next").then(|| Value::text(text))),
+        _ => {
+            return Ok(matches!(&text[..], b"first" | b"last" | b"next").then(|| Value::text(text)));
+        }
     };
-    value
-        .map(Some)
-        .ok_or_else(|| Refusal::unparsable("The header x-stream-offset needs a whole number after ="))
+    value.map(Some).ok_or_else(|| {
+        Refusal::unparsable("The header x-stream-offset needs a whole number after =")
+    })
 }
 
 /// True if a SUBSCRIBE or an UNSUBSCRIBE is about a durable subscription.
 pub fn is_durable(frame: &Frame) -> bool {
-    ["durable", "persistent"].into_iter().any(|name| flag(frame, name) == Some(true))
+    ["durable", "persistent"]
+        .into_iter()
+        .any(|name| flag(frame, name) == Some(true))
 }
 
 /// The name of a subscription's queue. `None` if it is to be generated.
@@ -110,6 +141,12 @@ pub fn subscription_queue(frame: &Frame, key: &str) -> Option<String> {
                 length => term.extend([&[107][..], &length.to_be_bytes(), text].concat()),
             }
         }
-        Some([SUBSCRIPTION_PREFIX, &URL_SAFE_NO_PAD.encode(Md5::digest(term))].concat())
+        Some(
+            [
+                SUBSCRIPTION_PREFIX,
+                &URL_SAFE_NO_PAD.encode(Md5::digest(term)),
+            ]
+            .concat(),
+        )
     })
 }

@@ -29,10 +29,15 @@ impl Destination {
         if !text.contains('/') {
             return Ok(Self::Queue(unescaped(text)));
         }
-        let after =
-            |prefix: &str| text.strip_prefix(prefix).filter(|rest| rest.is_empty() || rest.starts_with('/'));
+        let after = |prefix: &str| {
+            text.strip_prefix(prefix)
+                .filter(|rest| rest.is_empty() || rest.starts_with('/'))
+        };
         let invalid = |kind: &str, rest: &str| {
-            Refusal::new("Invalid destination", format!("'{rest}' is not a valid {kind} destination\n"))
+            Refusal::new(
+                "Invalid destination",
+                format!("'{rest}' is not a valid {kind} destination\n"),
+            )
         };
         let name = |kind: &str, rest: &str| match rest.get(1..) {
             Some(name) if !name.is_empty() && !name.contains('/') => Ok(unescaped(name)),
@@ -49,8 +54,13 @@ impl Destination {
         } else if let Some(rest) = after("/exchange") {
             let path = rest.get(1..).unwrap_or_default();
             match path.split_once('/').unwrap_or((path, "")) {
-                (name, key) if name.is_empty() || key.contains('/') => Err(invalid("exchange", rest)),
-                (name, key) => Ok(Self::Exchange { name: unescaped(name), key: unescaped(key) }),
+                (name, key) if name.is_empty() || key.contains('/') => {
+                    Err(invalid("exchange", rest))
+                }
+                (name, key) => Ok(Self::Exchange {
+                    name: unescaped(name),
+                    key: unescaped(key),
+                }),
             }
         } else {
             match text.strip_prefix(REPLY_QUEUE) {
@@ -98,7 +108,9 @@ pub fn of_message(exchange: &str, key: &[u8]) -> String {
     match exchange {
         "" => add(b"queue"),
         TOPIC_EXCHANGE => add(b"topic"),
-        _ => [b"exchange", exchange.as_bytes()].into_iter().for_each(&mut add),
+        _ => [b"exchange", exchange.as_bytes()]
+            .into_iter()
+            .for_each(&mut add),
     }
     if !key.is_empty() || matches!(exchange, "" | TOPIC_EXCHANGE) {
         add(key);
@@ -108,6 +120,16 @@ pub fn of_message(exchange: &str, key: &[u8]) -> String {
 
 /// The header `reply-to` for AMQP's `reply_to`, which is usually a queue's name.
 pub fn of_reply(reply_to: &[u8]) -> Vec<u8> {
-    let is_destination = PREFIXES.iter().any(|prefix| reply_to.starts_with(prefix.as_bytes()));
-    [if is_destination { b"" } else { REPLY_QUEUE.as_bytes() }, reply_to].concat()
+    let is_destination = PREFIXES
+        .iter()
+        .any(|prefix| reply_to.starts_with(prefix.as_bytes()));
+    [
+        if is_destination {
+            b""
+        } else {
+            REPLY_QUEUE.as_bytes()
+        },
+        reply_to,
+    ]
+    .concat()
 }

@@ -24,7 +24,9 @@ pub fn trim(frame: &mut Frame) {
 }
 
 fn check(head: &[u8]) -> Result<(), &'static str> {
-    let lines = head.split(|byte| *byte == b'\n').map(|line| line.strip_suffix(b"\r").unwrap_or(line));
+    let lines = head
+        .split(|byte| *byte == b'\n')
+        .map(|line| line.strip_suffix(b"\r").unwrap_or(line));
     for line in lines.skip(1).filter(|line| !line.is_empty()) {
         if !line.contains(&b':') {
             return Err("A header has no colon");
@@ -58,13 +60,22 @@ pub fn flag(frame: &Frame, name: &str) -> Option<bool> {
 
 /// A whole number, with any spaces around it.
 pub fn number<T: FromStr>(value: &[u8]) -> Option<T> {
-    std::str::from_utf8(value).ok()?.trim_matches(' ').parse().ok()
+    std::str::from_utf8(value)
+        .ok()?
+        .trim_matches(' ')
+        .parse()
+        .ok()
 }
 
 /// Writes a frame. As in RabbitMQ, a body always has its length, and a line feed follows the frame.
 pub fn write(to: &mut Vec<u8>, command: &str, headers: impl FnOnce(&mut Writer), body: &[u8]) {
     let mut frame = Writer::new(to, Version::V1_2, command);
     headers(&mut frame);
-    frame.optional("content-length", (!body.is_empty()).then(|| body.len().to_string())).end(body);
+    frame
+        .optional(
+            "content-length",
+            (!body.is_empty()).then(|| body.len().to_string()),
+        )
+        .end(body);
     to.push(b'\n');
 }

@@ -4,7 +4,9 @@ use tabmq_amqp::Rights;
 use tabmq_base::time::Duration;
 use tabmq_jms::Link;
 use tabmq_queues::stats::Tuning;
-use tabmq_queues::{Client, ConnectionId, Name, PortUsers, Queues, RabbitMqVersion, Table, Value, faults};
+use tabmq_queues::{
+    Client, ConnectionId, Name, PortUsers, Queues, RabbitMqVersion, Table, Value, faults,
+};
 
 use super::headers;
 use super::refusal::Refusal;
@@ -26,7 +28,11 @@ pub struct Login {
 
 impl Login {
     pub fn new(name: String, is_in_process: bool) -> Self {
-        Self { name, is_in_process, ..Self::default() }
+        Self {
+            name,
+            is_in_process,
+            ..Self::default()
+        }
     }
 
     /// Opens the connection at the queues, and answers CONNECTED. Returns the version and the name of the session.
@@ -38,12 +44,18 @@ impl Login {
         queues: &mut Queues,
     ) -> Result<(Version, Name), Refusal> {
         if frame.command != "CONNECT" && frame.command != "STOMP" {
-            return Err(Refusal::new("Illegal command", "You must log in using CONNECT first"));
+            return Err(Refusal::new(
+                "Illegal command",
+                "You must log in using CONNECT first",
+            ));
         }
         let accepted = frame.text("accept-version").unwrap_or_else(|| "1.0".into());
-        let version = Version::ALL.into_iter().rfind(|it| accepted.split(',').any(|one| one == it.as_str()));
-        let version = version
-            .ok_or_else(|| Refusal::new("Version mismatch", "Supported versions are 1.0,1.1,1.2\n"))?;
+        let version = Version::ALL
+            .into_iter()
+            .rfind(|it| accepted.split(',').any(|one| one == it.as_str()));
+        let version = version.ok_or_else(|| {
+            Refusal::new("Version mismatch", "Supported versions are 1.0,1.1,1.2\n")
+        })?;
         if version == Version::V1_0 {
             headers::trim(&mut frame);
         }
@@ -52,17 +64,28 @@ impl Login {
         self.open(&frame, version, id, queues).map_err(|body| {
             let may_try_again = self.attempts < ATTEMPTS_MAX && body != faults::REFUSAL;
             let refusal = Refusal::new("Bad CONNECT", body);
-            if may_try_again { refusal } else { refusal.fatal() }
+            if may_try_again {
+                refusal
+            } else {
+                refusal.fatal()
+            }
         })?;
         link.end_handshake();
         // RabbitMQ looks at the socket once in each interval, and closes it after two to three silent ones.
-        link.set_heartbeats(Duration::from_millis(wants / 2), Duration::from_millis(3 * sends));
+        link.set_heartbeats(
+            Duration::from_millis(wants / 2),
+            Duration::from_millis(3 * sends),
+        );
         queues.set_tuning(id, Tuning::new(1, 0, Duration::from_millis(sends)));
         let session = queues.generate_name("session-");
         let release = RabbitMqVersion::of(queues).release();
         let head = |frame: &mut Writer| {
-            frame.header("server", format!("RabbitMQ/{release}")).header("session", &*session);
-            frame.header("heart-beat", format!("{wants},{sends}")).header("version", version.as_str());
+            frame
+                .header("server", format!("RabbitMQ/{release}"))
+                .header("session", &*session);
+            frame
+                .header("heart-beat", format!("{wants},{sends}"))
+                .header("version", version.as_str());
         };
         headers::write(&mut link.output, "CONNECTED", head, &[]);
         Ok((version, session))
@@ -76,7 +99,9 @@ impl Login {
         queues: &mut Queues,
     ) -> Result<(), String> {
         let user = frame.text("login").unwrap_or_else(|| GUEST.into());
-        let password = frame.header("passcode").map_or(GUEST.as_bytes(), |passcode| passcode);
+        let password = frame
+            .header("passcode")
+            .map_or(GUEST.as_bytes(), |passcode| passcode);
         let rights = Rights::of(&user, password, self.port_users.as_ref(), queues);
         let rights = rights.ok_or_else(|| format!("Access refused for user '{user}'"))?;
         let vhost = frame.text("host").unwrap_or_else(|| "/".into());
@@ -88,10 +113,12 @@ impl Login {
             properties: Table::from_iter([("product", Value::text("STOMP client"))]),
             is_checked: rights == Rights::ByPermissions,
         };
-        queues.connect(id, client).map_err(|error| match &*error.text {
-            faults::REFUSAL => error.text,
-            _ => format!("Virtual host '{vhost}' access denied"),
-        })
+        queues
+            .connect(id, client)
+            .map_err(|error| match &*error.text {
+                faults::REFUSAL => error.text,
+                _ => format!("Virtual host '{vhost}' access denied"),
+            })
     }
 }
 
@@ -99,11 +126,16 @@ impl Login {
 fn heartbeats(frame: &Frame) -> Result<[u64; 2], Refusal> {
     let interval = |text: &str| {
         let ms = text.parse::<i64>().ok()?.clamp(0, u32::MAX.into()) as u64;
-        Some(if ms == 0 { 0 } else { (ms / 1000).max(1) * 1000 })
+        Some(if ms == 0 {
+            0
+        } else {
+            (ms / 1000).max(1) * 1000
+        })
     };
     let text = frame.text("heart-beat").unwrap_or_else(|| "0,0".into());
-    let intervals =
-        text.split_once(',').and_then(|(sends, wants)| Some([interval(sends)?, interval(wants)?]));
+    let intervals = text
+        .split_once(',')
+        .and_then(|(sends, wants)| Some([interval(sends)?, interval(wants)?]));
     intervals.ok_or_else(|| {
         Refusal::unparsable("The header heart-beat must be two numbers with a comma between them")
     })

@@ -23,8 +23,9 @@ pub fn properties(frame: &Frame) -> Result<Properties, Refusal> {
         ..Properties::default()
     };
     let (mut headers, mut bytes) = (Table::default(), 0);
-    let too_long =
-        |what: String, most| Refusal::new("Invalid header", format!("{what} at most {most} bytes.\n"));
+    let too_long = |what: String, most| {
+        Refusal::new("Invalid header", format!("{what} at most {most} bytes.\n"))
+    };
     for (name, value) in frame.headers.iter().rev() {
         let property = match &name[..] {
             b"destination" | b"persistent" | b"priority" | b"timestamp" => continue,
@@ -48,22 +49,36 @@ pub fn properties(frame: &Frame) -> Result<Properties, Refusal> {
             }
         };
         if value.len() > SHORT_BYTES_MAX {
-            return Err(too_long(format!("'{}' has", String::from_utf8_lossy(name)), SHORT_BYTES_MAX));
+            return Err(too_long(
+                format!("'{}' has", String::from_utf8_lossy(name)),
+                SHORT_BYTES_MAX,
+            ));
         }
         *property = Some(value.clone());
     }
     if bytes > PROPERTY_BYTES_MAX {
-        return Err(too_long("The headers of a message have".into(), PROPERTY_BYTES_MAX));
+        return Err(too_long(
+            "The headers of a message have".into(),
+            PROPERTY_BYTES_MAX,
+        ));
     }
-    Ok(Properties { headers: Some(headers), ..properties })
+    Ok(Properties {
+        headers: Some(headers),
+        ..properties
+    })
 }
 
 /// Writes the message's own headers, in RabbitMQ's order. Of AMQP's headers, only strings and integers of 32 or 64 bits are passed on.
 pub fn write_headers(frame: &mut Writer, delivery: &Delivery) {
     let (properties, extra) = (&delivery.message.properties, &delivery.extra_headers);
-    let own =
-        properties.headers.iter().flat_map(|table| &table.0).filter(|(name, _)| extra.get(name).is_none());
-    for (name, value) in own.chain(&extra.0).filter(|(name, _)| name != "content-length" && !is_hidden(name))
+    let own = properties
+        .headers
+        .iter()
+        .flat_map(|table| &table.0)
+        .filter(|(name, _)| extra.get(name).is_none());
+    for (name, value) in own
+        .chain(&extra.0)
+        .filter(|(name, _)| name != "content-length" && !is_hidden(name))
     {
         match value {
             Value::Text(text) => frame.header(name, text),
@@ -71,17 +86,32 @@ pub fn write_headers(frame: &mut Writer, delivery: &Delivery) {
             _ => continue,
         };
     }
-    let persistent = |mode: u8| if mode == 2 { "true".into() } else { mode.to_string() };
+    let persistent = |mode: u8| {
+        if mode == 2 {
+            "true".into()
+        } else {
+            mode.to_string()
+        }
+    };
     frame
         .optional("app-id", properties.app_id.as_ref())
         .optional("user-id", properties.user_id.as_ref())
         .optional("type", properties.kind.as_ref())
-        .optional("timestamp", properties.timestamp.map(|seconds| seconds.to_string()))
+        .optional(
+            "timestamp",
+            properties.timestamp.map(|seconds| seconds.to_string()),
+        )
         .optional("amqp-message-id", properties.message_id.as_ref())
         .optional("expiration", properties.expiration.as_ref())
-        .optional("reply-to", properties.reply_to.as_deref().map(destination::of_reply))
+        .optional(
+            "reply-to",
+            properties.reply_to.as_deref().map(destination::of_reply),
+        )
         .optional("correlation-id", properties.correlation_id.as_ref())
-        .optional("priority", properties.priority.map(|priority| priority.to_string()))
+        .optional(
+            "priority",
+            properties.priority.map(|priority| priority.to_string()),
+        )
         .optional("persistent", properties.delivery_mode.map(persistent))
         .optional("content-encoding", properties.content_encoding.as_ref())
         .optional("content-type", properties.content_type.as_ref());

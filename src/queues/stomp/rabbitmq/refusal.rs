@@ -23,7 +23,12 @@ pub struct Refusal {
 impl Refusal {
     /// One that leaves the connection open.
     pub fn new(message: &'static str, body: impl Into<String>) -> Self {
-        Self { message, body: body.into(), header: None, is_fatal: false }
+        Self {
+            message,
+            body: body.into(),
+            header: None,
+            is_fatal: false,
+        }
     }
 
     /// RabbitMQ's answer to a header that it can't parse. Since that names no cause, this adds the header `cause`.
@@ -33,7 +38,9 @@ impl Refusal {
 
     /// A limit of tabmq.
     pub fn too_many(what: &str, most: usize) -> Self {
-        ErrorKind::Exhausted.because(format!("the limit of {most} {what} is reached")).into()
+        ErrorKind::Exhausted
+            .because(format!("the limit of {most} {what} is reached"))
+            .into()
     }
 
     /// One with the name of an AMQP reply code, which closes the connection.
@@ -43,19 +50,27 @@ impl Refusal {
 
     #[must_use]
     pub fn fatal(self) -> Self {
-        Self { is_fatal: true, ..self }
+        Self {
+            is_fatal: true,
+            ..self
+        }
     }
 
     #[must_use]
     pub fn with(self, header: &'static str, value: impl Into<String>) -> Self {
-        Self { header: Some((header, value.into())), ..self }
+        Self {
+            header: Some((header, value.into())),
+            ..self
+        }
     }
 
     /// The frame.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
         let head = |frame: &mut crate::frame::Writer| {
-            frame.header("message", self.message).header("content-type", "text/plain");
+            frame
+                .header("message", self.message)
+                .header("content-type", "text/plain");
             frame.header("version", "1.0,1.1,1.2");
             if let Some((name, value)) = &self.header {
                 frame.header(name, shortened(value));
@@ -87,12 +102,24 @@ impl From<Error> for Refusal {
 
 /// The value of a header that must be a number, if the frame has it.
 pub fn number_in<T: FromStr>(frame: &Frame, name: &str) -> Result<Option<T>, Refusal> {
-    let wrong = || Refusal::unparsable(format!("The header {name} is not a whole number in its range"));
-    frame.header(name).map(|value| headers::number(value).ok_or_else(wrong)).transpose()
+    let wrong = || {
+        Refusal::unparsable(format!(
+            "The header {name} is not a whole number in its range"
+        ))
+    };
+    frame
+        .header(name)
+        .map(|value| headers::number(value).ok_or_else(wrong))
+        .transpose()
 }
 
 /// In double quotes, as Erlang prints a string.
 pub fn quoted(text: impl AsRef<[u8]>) -> String {
     let text = String::from_utf8_lossy(text.as_ref());
-    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n"))
+    format!(
+        "\"{}\"",
+        text.replace('\\', "\\\\")
+            .replace('"', "\\\"")
+            .replace('\n', "\\n")
+    )
 }

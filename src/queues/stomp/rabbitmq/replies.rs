@@ -32,7 +32,12 @@ pub struct Replies {
 
 impl Replies {
     pub fn new(session: SessionId) -> Self {
-        Self { session, ordered: VecDeque::new(), unconfirmed: BTreeMap::new(), last_ticket: 0 }
+        Self {
+            session,
+            ordered: VecDeque::new(),
+            unconfirmed: BTreeMap::new(),
+            last_ticket: 0,
+        }
     }
 
     /// The number of those that wait.
@@ -77,6 +82,11 @@ impl Replies {
 /// A RECEIPT frame.
 pub fn receipt(id: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
-    headers::write(&mut bytes, "RECEIPT", |frame| _ = frame.header("receipt-id", id), &[]);
+    headers::write(
+        &mut bytes,
+        "RECEIPT",
+        |frame| _ = frame.header("receipt-id", id),
+        &[],
+    );
     bytes
 }

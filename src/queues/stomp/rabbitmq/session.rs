@@ -97,7 +97,8 @@ impl Session {
             Some(Reply::Write(bytes)) => to.extend(bytes),
             Some(Reply::Forget(consumer)) => drop(self.subscriptions.remove(consumer)),
             Some(Reply::Subscribe(frame)) if self.end.is_none() => {
-                let result = destination_of(&frame).and_then(|from| self.subscribe(&frame, &from, queues));
+                let result =
+                    destination_of(&frame).and_then(|from| self.subscribe(&frame, &from, queues));
                 self.is_finding_topic = false;
                 result.unwrap_or_else(|refusal| self.refuse(refusal, queues));
             }
@@ -107,12 +108,19 @@ impl Session {
 
     /// Takes an `Output::Confirm`. STOMP has no negative receipt, so a refused message closes the connection, as in RabbitMQ.
     pub fn confirm(&mut self, ticket: u64, accepted: bool, to: &mut Vec<u8>, queues: &mut Queues) {
-        let Some(id) = self.replies.confirmed(ticket) else { return };
+        let Some(id) = self.replies.confirmed(ticket) else {
+            return;
+        };
         if accepted {
             return to.extend(receipt(&id));
         }
         let refusal = Refusal::new("Message rejected", "A queue has rejected the message.\n");
-        self.refuse(refusal.with("receipt-id", String::from_utf8_lossy(&id)).fatal(), queues);
+        self.refuse(
+            refusal
+                .with("receipt-id", String::from_utf8_lossy(&id))
+                .fatal(),
+            queues,
+        );
     }
 
     /// Takes an `Output::Cancelled`.
@@ -124,7 +132,9 @@ impl Session {
 
     /// Takes an `Output::Delivery`.
     pub fn deliver(&mut self, delivery: &Delivery, to: &mut Vec<u8>, queues: &mut Queues) {
-        let Some(consumer) = delivery.consumer else { return };
+        let Some(consumer) = delivery.consumer else {
+            return;
+        };
         match delivery.id {
             // The end of the session requeues it.
             Some(_) if self.end.is_some() => return,
@@ -134,17 +144,37 @@ impl Session {
             }
             _ => {}
         }
-        let Some(subscription) = self.subscriptions.get(consumer) else { return };
-        let Message { exchange, routing_key, body, .. } = &*delivery.message;
+        let Some(subscription) = self.subscriptions.get(consumer) else {
+            return;
+        };
+        let Message {
+            exchange,
+            routing_key,
+            body,
+            ..
+        } = &*delivery.message;
         let tag = self.unacked.add(delivery.id);
-        let id = format!("{}{SEPARATOR}{}{SEPARATOR}{tag}", subscription.tag, self.name);
+        let id = format!(
+            "{}{SEPARATOR}{}{SEPARATOR}{tag}",
+            subscription.tag, self.name
+        );
         let has_ack = self.version == Version::V1_2 && subscription.mode != AckMode::Auto;
         let head = |frame: &mut Writer| {
             frame
                 .optional("subscription", subscription.id())
-                .header("destination", destination::of_message(exchange, routing_key))
+                .header(
+                    "destination",
+                    destination::of_message(exchange, routing_key),
+                )
                 .header("message-id", &id)
-                .header("redelivered", if delivery.redelivered { "true" } else { "false" })
+                .header(
+                    "redelivered",
+                    if delivery.redelivered {
+                        "true"
+                    } else {
+                        "false"
+                    },
+                )
                 .optional("ack", has_ack.then_some(&id));
             message::write_headers(frame, delivery);
         };
@@ -157,7 +187,8 @@ impl Session {
             b"SEND" => return self.send(frame, queues),
             b"SUBSCRIBE" => {
                 let from = destination_of(frame)?;
-                if !matches!(&from, Destination::ExistingQueue(name) if queues.find_topic(self.id, name)) {
+                if !matches!(&from, Destination::ExistingQueue(name) if queues.find_topic(self.id, name))
+                {
                     return self.subscribe(frame, &from, queues);
                 }
                 self.is_finding_topic = true;
@@ -176,7 +207,9 @@ impl Session {
                 self.close(End::Disconnect(frame.header("receipt").cloned()), queues);
                 return Ok(());
             }
-            b"CONNECT" | b"STOMP" => return Err(Refusal::new("Illegal command", "Already connected").fatal()),
+            b"CONNECT" | b"STOMP" => {
+                return Err(Refusal::new("Illegal command", "Already connected").fatal());
+            }
             command => {
                 return Err(Refusal::new(
                     "Bad command",
@@ -194,7 +227,12 @@ impl Session {
         }
     }
 
-    fn subscribe(&mut self, frame: &Frame, from: &Destination, queues: &mut Queues) -> Result<(), Refusal> {
+    fn subscribe(
+        &mut self,
+        frame: &Frame,
+        from: &Destination,
+        queues: &mut Queues,
+    ) -> Result<(), Refusal> {
         let consumer = self.subscriptions.subscribe(frame, from, queues)?;
         audit_subscribe(frame, from, queues);
         self.answer(frame, queues);
@@ -209,32 +247,52 @@ impl Session {
         if let Some(reply_to) = frame.text("reply-to") {
             let wrong = |_| Refusal::unparsable("The header reply-to is not a valid destination");
             if let Destination::TempQueue(name) = Destination::parse(&reply_to).map_err(wrong)? {
-                properties.reply_to = Some(self.subscriptions.reply_queue(&name, queues)?.to_string().into());
+                properties.reply_to = Some(
+                    self.subscriptions
+                        .reply_queue(&name, queues)?
+                        .to_string()
+                        .into(),
+                );
             }
         }
         let (exchange, key) = to.route();
         let (exchange, routing_key) = (exchange.into(), key.to_owned().into());
-        let message = Box::new(Message { exchange, routing_key, properties, body: frame.body.clone() });
+        let message = Box::new(Message {
+            exchange,
+            routing_key,
+            properties,
+            body: frame.body.clone(),
+        });
         let receipt = frame.header("receipt").map(|id| Bytes::copy_from_slice(id));
         self.take_step(frame, Step::Publish { message, receipt }, queues)
     }
 
     /// What an ACK or a NACK asks for.
     fn settlement(&self, frame: &Frame) -> Result<Step, Refusal> {
-        let header = if self.version == Version::V1_2 { "id" } else { "message-id" };
+        let header = if self.version == Version::V1_2 {
+            "id"
+        } else {
+            "message-id"
+        };
         let lacks = |message, what| {
             Refusal::new(
                 message,
-                format!("{} must include {what} \"{header}\" header\n", quoted(&frame.command)),
+                format!(
+                    "{} must include {what} \"{header}\" header\n",
+                    quoted(&frame.command)
+                ),
             )
         };
-        let id = frame.text(header).ok_or_else(|| lacks("Missing header", "the"))?;
+        let id = frame
+            .text(header)
+            .ok_or_else(|| lacks("Missing header", "the"))?;
         let mut parts = id.rsplitn(3, SEPARATOR);
         let (Some(tag), Some(consumer_tag)) = (parts.next(), parts.nth(1)) else {
             return Err(lacks("Invalid header", "a valid"));
         };
-        let tag =
-            tag.parse().map_err(|_| Refusal::unparsable(format!("The header {header} names no message")))?;
+        let tag = tag
+            .parse()
+            .map_err(|_| Refusal::unparsable(format!("The header {header} names no message")))?;
         let subscription = self.subscriptions.find(consumer_tag).ok_or_else(|| {
             Refusal::new(
                 "Subscription not found",
@@ -246,7 +304,11 @@ impl Session {
             (false, Some(false)) => Outcome::Reject,
             (false, _) => Outcome::Requeue,
         };
-        Ok(Step::Settle { tag, is_cumulative: subscription.mode == AckMode::Client, outcome })
+        Ok(Step::Settle {
+            tag,
+            is_cumulative: subscription.mode == AckMode::Client,
+            outcome,
+        })
     }
 
     /// Applies a step, or adds it to the frame's transaction.
@@ -254,7 +316,14 @@ impl Session {
         match (frame.header("transaction"), step) {
             (Some(name), step) => self.transactions.add(name, step, frame.bytes),
             (None, Step::Publish { message, receipt }) => self.publish(*message, receipt, queues),
-            (None, Step::Settle { tag, is_cumulative, outcome }) => {
+            (
+                None,
+                Step::Settle {
+                    tag,
+                    is_cumulative,
+                    outcome,
+                },
+            ) => {
                 queues.settle(self.id, &self.take_unacked(tag, is_cumulative)?, outcome);
                 Ok(())
             }
@@ -263,7 +332,8 @@ impl Session {
 
     fn take_unacked(&mut self, tag: u64, is_cumulative: bool) -> Result<Vec<DeliveryId>, Refusal> {
         let mut ids = Vec::new();
-        self.unacked.remove(tag, is_cumulative, |_, id| ids.push(id))?;
+        self.unacked
+            .remove(tag, is_cumulative, |_, id| ids.push(id))?;
         Ok(ids)
     }
 
@@ -273,7 +343,11 @@ impl Session {
         receipt: Option<Bytes>,
         queues: &mut Queues,
     ) -> Result<(), Refusal> {
-        queues.publish(self.id, message, receipt.as_ref().map(|_| self.replies.next_ticket()))?;
+        queues.publish(
+            self.id,
+            message,
+            receipt.as_ref().map(|_| self.replies.next_ticket()),
+        )?;
         if let Some(id) = receipt {
             self.replies.expect_confirm(id);
         }
@@ -289,12 +363,18 @@ impl Session {
                     queues.check_publish(self.id, &message)?;
                     publishes.push((message, receipt));
                 }
-                Step::Settle { tag, is_cumulative, outcome } => {
+                Step::Settle {
+                    tag,
+                    is_cumulative,
+                    outcome,
+                } => {
                     settlements.push((self.take_unacked(tag, is_cumulative)?, outcome));
                 }
             }
         }
-        let acks = settlements.iter().filter(|(_, outcome)| *outcome == Outcome::Ack);
+        let acks = settlements
+            .iter()
+            .filter(|(_, outcome)| *outcome == Outcome::Ack);
         if queues.loses_acks(self.id, acks.flat_map(|(ids, _)| ids).copied()) {
             return Ok(());
         }
@@ -302,7 +382,9 @@ impl Session {
             for (ids, outcome) in settlements {
                 queues.settle(self.id, &ids, outcome);
             }
-            publishes.into_iter().try_for_each(|(message, receipt)| self.publish(*message, receipt, queues))
+            publishes
+                .into_iter()
+                .try_for_each(|(message, receipt)| self.publish(*message, receipt, queues))
         })?;
         if let Some(id) = frame.header("receipt") {
             self.replies.add_after_commit(receipt(id), queues);
@@ -315,7 +397,9 @@ impl Session {
         if self.end.is_none() {
             self.transactions = Transactions::default();
             // These would lose what they get now.
-            self.subscriptions.without_acks().for_each(|consumer| queues.cancel(consumer));
+            self.subscriptions
+                .without_acks()
+                .for_each(|consumer| queues.cancel(consumer));
             self.replies.add_after_commit(Vec::new(), queues);
         }
         if !matches!(self.end, Some(End::Error(_))) {
@@ -326,10 +410,17 @@ impl Session {
 
 /// The checks that come before those of a command.
 fn check_headers(frame: &Frame) -> Result<(), Refusal> {
-    let is_too_long = |name: &&str| frame.header(name).is_some_and(|value| value.len() > NAME_BYTES_MAX);
+    let is_too_long = |name: &&str| {
+        frame
+            .header(name)
+            .is_some_and(|value| value.len() > NAME_BYTES_MAX)
+    };
     let is_subscription = frame.command == "SUBSCRIBE" || frame.command == "UNSUBSCRIBE";
-    let kept: &[&str] =
-        if is_subscription { &["receipt", "id", "destination"] } else { &["receipt", "transaction"] };
+    let kept: &[&str] = if is_subscription {
+        &["receipt", "id", "destination"]
+    } else {
+        &["receipt", "transaction"]
+    };
     if let Some(name) = kept.iter().copied().find(is_too_long) {
         return Err(Refusal::new(
             "Invalid header",
@@ -337,11 +428,20 @@ fn check_headers(frame: &Frame) -> Result<(), Refusal> {
         ));
     }
     let is_true = |name| frame.header(name).is_some_and(|value| value == "true");
-    if is_subscription && frame.header("id").is_none() && (is_true("durable") || is_true("persistent")) {
-        return Err(Refusal::new("Missing Header", "Header 'id' is required for durable subscriptions"));
+    if is_subscription
+        && frame.header("id").is_none()
+        && (is_true("durable") || is_true("persistent"))
+    {
+        return Err(Refusal::new(
+            "Missing Header",
+            "Header 'id' is required for durable subscriptions",
+        ));
     }
     if frame.command == "SEND" && frame.header("message-id").is_some() {
-        return Err(Refusal::new("Invalid header", "'message-id' is not allowed on 'SEND'.\n"));
+        return Err(Refusal::new(
+            "Invalid header",
+            "'message-id' is not allowed on 'SEND'.\n",
+        ));
     }
     Ok(())
 }
@@ -350,7 +450,10 @@ fn check_headers(frame: &Frame) -> Result<(), Refusal> {
 fn destination_of(frame: &Frame) -> Result<Destination, Refusal> {
     let command = String::from_utf8_lossy(&frame.command);
     let text = frame.text("destination").ok_or_else(|| {
-        Refusal::new("Missing destination", format!("\"{command}\" must include a 'destination' header\n"))
+        Refusal::new(
+            "Missing destination",
+            format!("\"{command}\" must include a 'destination' header\n"),
+        )
     })?;
     match Destination::parse(&text)? {
         Destination::TempQueue(_) => Err(Refusal::new(
@@ -363,7 +466,10 @@ fn destination_of(frame: &Frame) -> Result<Destination, Refusal> {
 
 fn transaction_of(frame: &Frame) -> Result<&Bytes, Refusal> {
     frame.header("transaction").ok_or_else(|| {
-        let body = format!("{} must include a 'transaction' header\n", quoted(&frame.command));
+        let body = format!(
+            "{} must include a 'transaction' header\n",
+            quoted(&frame.command)
+        );
         Refusal::new("Missing transaction", body)
     })
 }

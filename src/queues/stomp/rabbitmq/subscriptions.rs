@@ -49,7 +49,8 @@ impl Subscription {
             "The server has canceled a subscription.\nNo more messages will be delivered for {}.\n",
             described(&self.tag)
         );
-        Refusal::new("Server cancelled subscription", body).with("subscription", &self.tag[BY_ID.len()..])
+        Refusal::new("Server cancelled subscription", body)
+            .with("subscription", &self.tag[BY_ID.len()..])
     }
 }
 
@@ -86,12 +87,16 @@ impl Subscriptions {
     }
 
     pub fn is_active(&self, consumer: ConsumerId) -> bool {
-        self.get(consumer).is_some_and(|it| self.active.get(&it.tag) == Some(&consumer))
+        self.get(consumer)
+            .is_some_and(|it| self.active.get(&it.tag) == Some(&consumer))
     }
 
     /// The active consumers that don't acknowledge.
     pub fn without_acks(&self) -> impl Iterator<Item = ConsumerId> {
-        self.active.values().copied().filter(|id| self.get(*id).is_some_and(|it| it.mode == AckMode::Auto))
+        self.active
+            .values()
+            .copied()
+            .filter(|id| self.get(*id).is_some_and(|it| it.mode == AckMode::Auto))
     }
 
     /// Forgets a consumer. Returns its subscription if that was active.
@@ -103,10 +108,20 @@ impl Subscriptions {
     }
 
     /// Declares the queue of `/queue/…`, unless this connection has done so.
-    pub fn declare(&mut self, frame: &Frame, to: &Destination, queues: &mut Queues) -> Result<(), Refusal> {
-        let Destination::Queue(name) = to else { return Ok(()) };
+    pub fn declare(
+        &mut self,
+        frame: &Frame,
+        to: &Destination,
+        queues: &mut Queues,
+    ) -> Result<(), Refusal> {
+        let Destination::Queue(name) = to else {
+            return Ok(());
+        };
         if name.is_empty() {
-            return Err(Refusal::new("Invalid destination", "Destination cannot be blank"));
+            return Err(Refusal::new(
+                "Invalid destination",
+                "Destination cannot be blank",
+            ));
         }
         if !self.declared.contains(name) {
             self.declare_queue(name, frame, to, queues)?;
@@ -130,7 +145,11 @@ impl Subscriptions {
             None | Some(b"auto") => AckMode::Auto,
             Some(b"client") => AckMode::Client,
             Some(b"client-individual") => AckMode::Individual,
-            _ => return Err(Refusal::unparsable("The header ack must be auto, client or client-individual")),
+            _ => {
+                return Err(Refusal::unparsable(
+                    "The header ack must be auto, client or client-individual",
+                ));
+            }
         };
         let tag = tag_of(frame)
             .map_err(|_| Refusal::unparsable(format!("An id may not start with {TEMP_QUEUE}")))?;
@@ -141,10 +160,17 @@ impl Subscriptions {
         let arguments = consumer_arguments(frame)?;
         self.declare(frame, from, queues)?;
         self.prefetch = prefetch;
-        queues.set_session_mode(self.session, |mode| mode.prefetch = prefetch.try_into().unwrap_or(u16::MAX));
+        queues.set_session_mode(self.session, |mode| {
+            mode.prefetch = prefetch.try_into().unwrap_or(u16::MAX)
+        });
         let (exchange, key) = from.route();
         let topic = matches!(from, Destination::Topic(_)).then(|| key.to_owned());
-        let subscription = |queue| Subscription { tag, mode, queue, topic };
+        let subscription = |queue| Subscription {
+            tag,
+            mode,
+            queue,
+            topic,
+        };
         if exchange.is_empty() {
             return self.consume(subscription(key.into()), arguments, queues);
         }
@@ -153,9 +179,16 @@ impl Subscriptions {
         let is_new = queues.declare_queue(self.session, &name, None).is_err();
         let queue = self.declare_queue(&name, frame, from, queues)?;
         let destination = tabmq_queues::Destination::Queue(queue.clone());
-        let binding = Binding { destination, key: key.to_owned().into(), arguments: Table::default() };
-        let bound = queues.bind(self.session, exchange, binding).map_err(Refusal::from);
-        let consumer = bound.and_then(|()| self.consume(subscription(queue.clone()), arguments, queues));
+        let binding = Binding {
+            destination,
+            key: key.to_owned().into(),
+            arguments: Table::default(),
+        };
+        let bound = queues
+            .bind(self.session, exchange, binding)
+            .map_err(Refusal::from);
+        let consumer =
+            bound.and_then(|()| self.consume(subscription(queue.clone()), arguments, queues));
         if consumer.is_err() && is_new {
             queues.delete_queue(self.session, &queue, false, false).ok();
         }
@@ -163,7 +196,11 @@ impl Subscriptions {
     }
 
     /// Cancels the consumer of an UNSUBSCRIBE. Its last deliveries may still come, until `remove`.
-    pub fn unsubscribe(&mut self, frame: &Frame, queues: &mut Queues) -> Result<ConsumerId, Refusal> {
+    pub fn unsubscribe(
+        &mut self,
+        frame: &Frame,
+        queues: &mut Queues,
+    ) -> Result<ConsumerId, Refusal> {
         let tag = tag_of(frame)?;
         let consumer = self.active.remove(&tag).ok_or_else(|| {
             let body = format!(
@@ -173,7 +210,10 @@ impl Subscriptions {
             Refusal::new("No subscription found", body)
         })?;
         queues.cancel(consumer);
-        let topic = self.get(consumer).and_then(|it| it.topic.as_ref()).filter(|_| is_durable(frame));
+        let topic = self
+            .get(consumer)
+            .and_then(|it| it.topic.as_ref())
+            .filter(|_| is_durable(frame));
         if let Some(queue) = topic.and_then(|key| subscription_queue(frame, key)) {
             queues.delete_queue(self.session, &queue, false, false)?;
         }
@@ -186,9 +226,18 @@ impl Subscriptions {
         if let Some(subscription) = self.find(&tag) {
             return Ok(subscription.queue.clone());
         }
-        let spec = QueueSpec { exclusive: true, auto_delete: true, ..QueueSpec::default() };
+        let spec = QueueSpec {
+            exclusive: true,
+            auto_delete: true,
+            ..QueueSpec::default()
+        };
         let queue = queues.declare_queue(self.session, "", Some(spec))?.name;
-        let subscription = Subscription { tag, mode: AckMode::Auto, queue: queue.clone(), topic: None };
+        let subscription = Subscription {
+            tag,
+            mode: AckMode::Auto,
+            queue: queue.clone(),
+            topic: None,
+        };
         let consumer = self.consume(subscription, Table::default(), queues)?;
         queues.start(consumer);
         Ok(queue)
@@ -201,7 +250,9 @@ impl Subscriptions {
         destination: &Destination,
         queues: &mut Queues,
     ) -> Result<Name, Refusal> {
-        let name = queues.declare_queue(self.session, name, Some(queue_spec(frame, destination)?))?.name;
+        let name = queues
+            .declare_queue(self.session, name, Some(queue_spec(frame, destination)?))?
+            .name;
         // Without this header, RabbitMQ 4.3 makes a queue exclusive if it is not durable.
         if frame.header("exclusive").is_some() {
             tabmq_queues::warn_of_transient_queue(queues, self.session, &name);
@@ -215,9 +266,14 @@ impl Subscriptions {
         arguments: Table,
         queues: &mut Queues,
     ) -> Result<ConsumerId, Refusal> {
-        let Subscription { tag, mode, queue, .. } = &subscription;
+        let Subscription {
+            tag, mode, queue, ..
+        } = &subscription;
         if self.active.len() >= OBJECTS_MAX {
-            return Err(Refusal::too_many("subscriptions of a connection", OBJECTS_MAX));
+            return Err(Refusal::too_many(
+                "subscriptions of a connection",
+                OBJECTS_MAX,
+            ));
         }
         let spec = ConsumerSpec {
             tag: Bytes::copy_from_slice(&tag.as_bytes()[..tag.floor_char_boundary(255)]),
@@ -236,9 +292,10 @@ impl Subscriptions {
 /// The consumer tag that a SUBSCRIBE or an UNSUBSCRIBE means.
 fn tag_of(frame: &Frame) -> Result<String, Refusal> {
     match (frame.text("id"), frame.text("destination")) {
-        (Some(id), _) if id.starts_with(TEMP_QUEUE) => {
-            Err(Refusal::new("Invalid id", format!("UNSUBSCRIBE 'id' may not start with {TEMP_QUEUE}\n")))
-        }
+        (Some(id), _) if id.starts_with(TEMP_QUEUE) => Err(Refusal::new(
+            "Invalid id",
+            format!("UNSUBSCRIBE 'id' may not start with {TEMP_QUEUE}\n"),
+        )),
         (Some(id), _) => Ok([BY_ID, &id].concat()),
         (None, Some(destination)) => Ok([BY_DESTINATION, &destination].concat()),
         (None, None) => Err(Refusal::new(
@@ -249,6 +306,10 @@ fn tag_of(frame: &Frame) -> Result<String, Refusal> {
 }
 
 fn described(tag: &str) -> String {
-    let header = if tag.starts_with(BY_ID) { "id" } else { "destination" };
+    let header = if tag.starts_with(BY_ID) {
+        "id"
+    } else {
+        "destination"
+    };
     quoted(format!("{header}='{}'", &tag[BY_ID.len()..]))
 }

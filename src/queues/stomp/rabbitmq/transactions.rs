@@ -14,8 +14,15 @@ const HEADER_OVERHEAD_BYTES: usize = 72;
 /// What a SEND, an ACK or a NACK does.
 #[derive(Debug, Clone)]
 pub enum Step {
-    Publish { message: Box<Message>, receipt: Option<Bytes> },
-    Settle { tag: u64, is_cumulative: bool, outcome: Outcome },
+    Publish {
+        message: Box<Message>,
+        receipt: Option<Bytes>,
+    },
+    Settle {
+        tag: u64,
+        is_cumulative: bool,
+        outcome: Outcome,
+    },
 }
 
 #[derive(Debug, Clone, Default)]
@@ -36,7 +43,8 @@ impl Transactions {
         if self.end(name).is_err() && self.open.len() >= OBJECTS_MAX {
             return Err(Refusal::too_many("open transactions", OBJECTS_MAX));
         }
-        self.open.insert(Bytes::copy_from_slice(name), Transaction::default());
+        self.open
+            .insert(Bytes::copy_from_slice(name), Transaction::default());
         Ok(())
     }
 
@@ -44,15 +52,25 @@ impl Transactions {
     pub fn add(&mut self, name: &[u8], step: Step, frame_bytes: usize) -> Result<(), Refusal> {
         let transaction = self.open.get_mut(name).ok_or_else(|| unknown(name))?;
         let headers = match &step {
-            Step::Publish { message, .. } => message.properties.headers.as_ref().map_or(0, |it| it.0.len()),
+            Step::Publish { message, .. } => message
+                .properties
+                .headers
+                .as_ref()
+                .map_or(0, |it| it.0.len()),
             Step::Settle { .. } => 0,
         };
         let bytes = frame_bytes + OVERHEAD_BYTES + headers * HEADER_OVERHEAD_BYTES;
         if transaction.steps.len() >= TRANSACTION_STEPS_MAX {
-            return Err(Refusal::too_many("sends and acks in a transaction", TRANSACTION_STEPS_MAX));
+            return Err(Refusal::too_many(
+                "sends and acks in a transaction",
+                TRANSACTION_STEPS_MAX,
+            ));
         }
         if self.bytes + bytes > HELD_BYTES_MAX {
-            return Err(Refusal::too_many("bytes in a connection's transactions", HELD_BYTES_MAX));
+            return Err(Refusal::too_many(
+                "bytes in a connection's transactions",
+                HELD_BYTES_MAX,
+            ));
         }
         transaction.steps.push(step);
         transaction.bytes += bytes;
@@ -62,7 +80,11 @@ impl Transactions {
 
     /// True if its commit would publish.
     pub fn has_messages(&self, name: &[u8]) -> bool {
-        self.open.get(name).is_some_and(|it| it.steps.iter().any(|step| matches!(step, Step::Publish { .. })))
+        self.open.get(name).is_some_and(|it| {
+            it.steps
+                .iter()
+                .any(|step| matches!(step, Step::Publish { .. }))
+        })
     }
 
     /// Ends a transaction, and returns its steps.
@@ -74,5 +96,8 @@ impl Transactions {
 }
 
 fn unknown(name: &[u8]) -> Refusal {
-    Refusal::new("Bad transaction", format!("Invalid transaction identifier: {}\n", quoted(name)))
+    Refusal::new(
+        "Bad transaction",
+        format!("Invalid transaction identifier: {}\n", quoted(name)),
+    )
 }

@@ -29,9 +29,14 @@ impl AcceptedIsFinal {
     /// Checks the group's committed state.
     pub fn written(&self, state: &ShareState) -> Checked {
         for (offset, _) in self.confirmed.range(state.start..) {
-            let batch = state.batches.iter().find(|batch| (batch.first..=batch.last).contains(offset));
+            let batch = state
+                .batches
+                .iter()
+                .find(|batch| (batch.first..=batch.last).contains(offset));
             if batch.is_none_or(|batch| !FINISHED.contains(&batch.state)) {
-                return violation(format!("record {offset} was accepted, but is not finished in {state:?}"));
+                return violation(format!(
+                    "record {offset} was accepted, but is not finished in {state:?}"
+                ));
             }
         }
         Ok(())
@@ -39,14 +44,21 @@ impl AcceptedIsFinal {
 
     /// Checks the records that members have according to the leader of `epoch`.
     pub fn held(&self, epoch: LeaderEpoch, held: &[HeldRecords]) -> Checked {
-        let mut confirmed = held.iter().flat_map(|held| self.confirmed.range(held.first.0..=held.last.0));
+        let mut confirmed = held
+            .iter()
+            .flat_map(|held| self.confirmed.range(held.first.0..=held.last.0));
         match confirmed.find(|(_, since)| **since <= epoch.0) {
-            Some((offset, _)) => violation(format!("record {offset} was accepted, and is delivered again")),
+            Some((offset, _)) => violation(format!(
+                "record {offset} was accepted, and is delivered again"
+            )),
             None => Ok(()),
         }
     }
 }
 
 fn violation(what: String) -> Checked {
-    Err(Violation { invariant: "accepted_is_final", what })
+    Err(Violation {
+        invariant: "accepted_is_final",
+        what,
+    })
 }

@@ -35,7 +35,8 @@ impl AckedRecordsKept {
                 _ => places.iter().any(|(place, _)| place == tp),
             };
             if !kept {
-                let what = format!("{name} was acked in {tp} at {base:?}, but is committed at {places:?}");
+                let what =
+                    format!("{name} was acked in {tp} at {base:?}, but is committed at {places:?}");
                 return violation(what);
             }
         }
@@ -59,16 +60,22 @@ impl AckedRecordsKept {
 
     /// At the end of a run: checks that no failed record is in a log.
     pub fn at_the_end(&self, checker: &Checker) -> Checked {
-        let there = self.failed.iter().find(|name| !checker.no_duplicates.places(name).is_empty());
+        let there = self
+            .failed
+            .iter()
+            .find(|name| !checker.no_duplicates.places(name).is_empty());
         match there {
             None => Ok(()),
-            Some(name) => {
-                violation(format!("{name} is committed, but its producer reported that it was never sent"))
-            }
+            Some(name) => violation(format!(
+                "{name} is committed, but its producer reported that it was never sent"
+            )),
         }
     }
 }
 
 fn violation(what: String) -> Checked {
-    Err(Violation { invariant: "acked_records_kept", what })
+    Err(Violation {
+        invariant: "acked_records_kept",
+        what,
+    })
 }

@@ -42,16 +42,27 @@ impl CommitsDurable {
     ) -> Checked {
         let counted: Vec<BrokerId> = match status {
             Some(status) => status.isr.clone(),
-            None => {
-                world.broker(look.broker).map(|broker| broker.quorum().voters().collect()).unwrap_or_default()
-            }
+            None => world
+                .broker(look.broker)
+                .map(|broker| broker.quorum().voters().collect())
+                .unwrap_or_default(),
         };
-        let may_miss =
-            |id: &BrokerId| world.broker(look.broker).is_some_and(|own| losses.may_miss(*id, own.image()));
+        let may_miss = |id: &BrokerId| {
+            world
+                .broker(look.broker)
+                .is_some_and(|own| losses.may_miss(*id, own.image()))
+        };
         let unaware_of = counted.iter().copied().filter(may_miss).collect();
-        let now =
-            Seen { leads: look.leads.is_some(), high_watermark: look.high_watermark, counted, unaware_of };
-        let before = self.replicas.insert((look.broker, look.id), now.clone()).unwrap_or_else(|| now.clone());
+        let now = Seen {
+            leads: look.leads.is_some(),
+            high_watermark: look.high_watermark,
+            counted,
+            unaware_of,
+        };
+        let before = self
+            .replicas
+            .insert((look.broker, look.id), now.clone())
+            .unwrap_or_else(|| now.clone());
         if now.high_watermark <= before.high_watermark || !(now.leads || before.leads) {
             return Ok(());
         }
@@ -62,8 +73,9 @@ impl CommitsDurable {
             };
             end >= look.high_watermark
         };
-        let exempt =
-            |id: BrokerId| taken_off(id) || before.unaware_of.contains(&id) || now.unaware_of.contains(&id);
+        let exempt = |id: BrokerId| {
+            taken_off(id) || before.unaware_of.contains(&id) || now.unaware_of.contains(&id)
+        };
         let wrong = |counted: &[BrokerId]| -> Option<String> {
             let (name, broker, end) = (look.name(), look.broker, look.high_watermark);
             let without = counted.iter().copied().filter(|id| !has(*id));
@@ -74,13 +86,20 @@ impl CommitsDurable {
                 }
                 None => {
                     let without: Vec<BrokerId> = without.collect();
-                    (true, if without.len() * 2 < counted.len() { Vec::new() } else { without })
+                    (
+                        true,
+                        if without.len() * 2 < counted.len() {
+                            Vec::new()
+                        } else {
+                            without
+                        },
+                    )
                 }
             };
             match (enough, missing.is_empty()) {
-                (false, _) => {
-                    Some(format!("broker {broker} commits in {name} with only {counted:?} in sync"))
-                }
+                (false, _) => Some(format!(
+                    "broker {broker} commits in {name} with only {counted:?} in sync"
+                )),
                 (true, false) => Some(format!(
                     "broker {broker} counts {name} committed up to {end}, which is not in the storage of {missing:?}"
                 )),
@@ -90,7 +109,10 @@ impl CommitsDurable {
         // In one turn a leader may first raise its high watermark, and then learn of another ISR or set of voters.
         // Either set is fine.
         match wrong(&before.counted).and_then(|_| wrong(&now.counted)) {
-            Some(what) => Err(Violation { invariant: "commits_durable", what }),
+            Some(what) => Err(Violation {
+                invariant: "commits_durable",
+                what,
+            }),
             None => Ok(()),
         }
     }
@@ -101,33 +123,56 @@ impl CommitsDurable {
 fn min_isr(world: &World, look: &Look<'_>) -> Option<usize> {
     const NAME: &str = "min.insync.replicas";
     let image = world.broker(look.broker)?.image();
-    let replicas = image.partition(look.id.topic_id, look.id.partition)?.replicas.len();
+    let replicas = image
+        .partition(look.id.topic_id, look.id.partition)?
+        .replicas
+        .len();
     let topic = Resource::Topic(image.topic(look.id.topic_id)?.name.clone());
-    let set = image.config(&topic, NAME).or_else(|| image.config(&Resource::Broker(None), NAME));
-    let min = topic_value(world.config(look.broker)?, NAME, set).parse().unwrap_or(usize::MAX);
+    let set = image
+        .config(&topic, NAME)
+        .or_else(|| image.config(&Resource::Broker(None), NAME));
+    let min = topic_value(world.config(look.broker)?, NAME, set)
+        .parse()
+        .unwrap_or(usize::MAX);
     Some(replicas.min(min))
 }
 
 /// The end of the metadata log in a voter's storage, if it is the storage that the leader knows as this voter's.
 fn voter_end(world: &World, leader: BrokerId, voter: BrokerId) -> Offset {
-    let directory = world.broker(leader).and_then(|broker| broker.quorum().voter_directory(voter));
+    let directory = world
+        .broker(leader)
+        .and_then(|broker| broker.quorum().voter_directory(voter));
     let storage = world.voter_storage(voter, directory.unwrap_or_default());
     storage.map_or(Offset::ZERO, |storage| end_in(storage, LogId::METADATA))
 }
 
 /// The end of a log in a broker's storage.
 pub(crate) fn stored_end(world: &World, broker: BrokerId, log: LogId) -> Offset {
-    world.storage(broker).map_or(Offset::ZERO, |storage| end_in(storage, log))
+    world
+        .storage(broker)
+        .map_or(Offset::ZERO, |storage| end_in(storage, log))
 }
 
 fn end_in(storage: &FaultyStorage, log: LogId) -> Offset {
-    let snapshot = storage.last_row(LogId::SNAPSHOTS).and_then(|row| snapshot_end(&row));
-    let snapshot = snapshot.filter(|_| log == LogId::METADATA).unwrap_or_default();
+    let snapshot = storage
+        .last_row(LogId::SNAPSHOTS)
+        .and_then(|row| snapshot_end(&row));
+    let snapshot = snapshot
+        .filter(|_| log == LogId::METADATA)
+        .unwrap_or_default();
     // Retention may have left nothing but an empty segment.
-    let emptied = || storage.last_base(log).filter(|_| log != LogId::METADATA).unwrap_or(snapshot);
-    let Some(chunk) = storage.last_chunk(log) else { return emptied() };
+    let emptied = || {
+        storage
+            .last_base(log)
+            .filter(|_| log != LogId::METADATA)
+            .unwrap_or(snapshot)
+    };
+    let Some(chunk) = storage.last_chunk(log) else {
+        return emptied();
+    };
     let last = stored_batches(&chunk, false).last();
     // Damage to a seal leaves the batches readable.
     let last = last.and_then(|last| last.ok().or_else(|| intact_batches(&chunk, true).pop()));
-    last.map_or(chunk.base, |(header, _)| header.next_offset()).max(snapshot)
+    last.map_or(chunk.base, |(header, _)| header.next_offset())
+        .max(snapshot)
 }

@@ -23,9 +23,15 @@ impl CompactedLogsComplete {
     }
 
     pub(super) fn look(&mut self, look: &Look<'_>, elected: bool) -> Checked {
-        let (Some(ends), Some(epoch)) = (self.committed.get_mut(&look.id), look.leads) else { return Ok(()) };
+        let (Some(ends), Some(epoch)) = (self.committed.get_mut(&look.id), look.leads) else {
+            return Ok(());
+        };
         ends.insert(epoch, look.high_watermark);
-        let committed = ends.range(..epoch).map(|(_, end)| *end).max().unwrap_or_default();
+        let committed = ends
+            .range(..epoch)
+            .map(|(_, end)| *end)
+            .max()
+            .unwrap_or_default();
         let end = look.log.damaged_from().unwrap_or(look.log.log_end_offset());
         if !elected || end >= committed {
             return Ok(());
@@ -34,6 +40,9 @@ impl CompactedLogsComplete {
         let what = format!(
             "broker {broker} leads {name} in epoch {epoch} with records up to {end}, but {committed} is committed"
         );
-        Err(Violation { invariant: "compacted_logs_complete", what })
+        Err(Violation {
+            invariant: "compacted_logs_complete",
+            what,
+        })
     }
 }

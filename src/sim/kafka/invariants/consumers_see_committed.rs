@@ -63,5 +63,8 @@ impl ConsumersSeeCommitted {
 }
 
 fn violation(what: String) -> Checked {
-    Err(Violation { invariant: "consumers_see_committed", what })
+    Err(Violation {
+        invariant: "consumers_see_committed",
+        what,
+    })
 }

@@ -13,7 +13,8 @@ use super::{Checked, Checker, Violation, World};
 
 /// The shortest retention in a run, and the configs of a topic that has it. A sleep outlasts it.
 const RETENTION: Duration = Duration::from_secs(3600);
-pub(crate) const EXPIRING: [(&str, &str); 2] = [("retention.ms", "3600000"), ("segment.ms", "1000")];
+pub(crate) const EXPIRING: [(&str, &str); 2] =
+    [("retention.ms", "3600000"), ("segment.ms", "1000")];
 
 /// Checks the brokers' events.
 #[derive(Debug, Default)]
@@ -26,7 +27,10 @@ pub(crate) struct DatesHold {
 impl DatesHold {
     /// `stable`: the number of brokers that have no reason to be fenced, because only the date has moved so far.
     pub(crate) fn look(&mut self, world: &World, checker: &Checker, stable: usize) -> Checked {
-        let new = world.events().get(self.seen..).filter(|_| world.wall_clock().has_jumped());
+        let new = world
+            .events()
+            .get(self.seen..)
+            .filter(|_| world.wall_clock().has_jumped());
         self.seen = world.events().len();
         for (_, broker, event) in new.unwrap_or_default() {
             match event {
@@ -34,16 +38,31 @@ impl DatesHold {
                     return violation(format!("broker {id} is fenced after a jump of the date"));
                 }
                 ClusterEvent::Paused { .. } if stable > 0 => {
-                    return violation(format!("broker {broker} takes a jump of the date for a pause"));
+                    return violation(format!(
+                        "broker {broker} takes a jump of the date for a pause"
+                    ));
                 }
-                ClusterEvent::SegmentsDeleted { topic, partition, from, to, .. } => {
+                ClusterEvent::SegmentsDeleted {
+                    topic,
+                    partition,
+                    from,
+                    to,
+                    ..
+                } => {
                     self.expiries += 1;
-                    let tp = TopicPartition { topic: topic.clone(), partition: *partition };
-                    let limit = (world.date_of(*broker).unwrap_or_default() - RETENTION).as_timestamp();
-                    let mut records =
-                        (from.0..to.0).filter_map(|at| checker.history.named(&tp)?.record(Offset(at)));
+                    let tp = TopicPartition {
+                        topic: topic.clone(),
+                        partition: *partition,
+                    };
+                    let limit =
+                        (world.date_of(*broker).unwrap_or_default() - RETENTION).as_timestamp();
+                    let mut records = (from.0..to.0)
+                        .filter_map(|at| checker.history.named(&tp)?.record(Offset(at)));
                     if let Some(young) = records.find(|record| record.timestamp > limit) {
-                        return violation(format!("record {} of {tp} expires before its date", young.offset));
+                        return violation(format!(
+                            "record {} of {tp} expires before its date",
+                            young.offset
+                        ));
                     }
                 }
                 _ => {}
@@ -64,24 +83,36 @@ impl DatesHold {
     }
 
     /// Checks the committed records of a send that was called at `sent_at`.
-    pub(crate) fn sent(world: &World, checker: &Checker, sent_at: Instant, names: &[RecordName]) -> Checked {
+    pub(crate) fn sent(
+        world: &World,
+        checker: &Checker,
+        sent_at: Instant,
+        names: &[RecordName],
+    ) -> Checked {
         let clock = world.wall_clock();
         // The date may have jumped before a record got into its batch.
         let mut dates = vec![clock.date(sent_at).as_timestamp()];
         for (_, by_ms) in clock.jumps_since(sent_at).rev() {
             dates.extend(dates.last().map(|later| later - by_ms));
         }
-        let places = names.iter().flat_map(|name| checker.no_duplicates.places(name));
-        let mut records = places.filter_map(|(tp, offset)| checker.history.named(tp)?.record(*offset));
+        let places = names
+            .iter()
+            .flat_map(|name| checker.no_duplicates.places(name));
+        let mut records =
+            places.filter_map(|(tp, offset)| checker.history.named(tp)?.record(*offset));
         match records.find(|record| !dates.contains(&record.timestamp)) {
-            Some(record) => {
-                violation(format!("{names:?} were sent at {dates:?}, not at {}", record.timestamp))
-            }
+            Some(record) => violation(format!(
+                "{names:?} were sent at {dates:?}, not at {}",
+                record.timestamp
+            )),
             None => Ok(()),
         }
     }
 }
 
 fn violation(what: String) -> Checked {
-    Err(Violation { invariant: "dates_hold", what })
+    Err(Violation {
+        invariant: "dates_hold",
+        what,
+    })
 }

@@ -38,7 +38,10 @@ impl DeadLetters {
                 Some(offset) => drop(self.dead.insert(offset)),
                 None => {
                     let what = format!("nobody rejected the record of the dead letter {letter:?}");
-                    return Err(Violation { invariant: "dead_letters", what });
+                    return Err(Violation {
+                        invariant: "dead_letters",
+                        what,
+                    });
                 }
             }
         }
@@ -57,6 +60,9 @@ impl DeadLetters {
 }
 
 fn header<'a>(letter: &'a Record, name: &str) -> Option<&'a str> {
-    let found = letter.headers.iter().find(|(key, _)| key.strip_prefix("__dlq.errors.") == Some(name));
+    let found = letter
+        .headers
+        .iter()
+        .find(|(key, _)| key.strip_prefix("__dlq.errors.") == Some(name));
     std::str::from_utf8(found?.1.as_deref()?).ok()
 }

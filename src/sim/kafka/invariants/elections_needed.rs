@@ -35,15 +35,20 @@ impl ElectionsNeeded {
                 let asked = self.asks_since.remove(&broker);
                 let since = |at: Instant| {
                     let lost = |id: &BrokerId| {
-                        self.without.contains(id) || self.last_without.get(id).is_some_and(|lost| *lost >= at)
+                        self.without.contains(id)
+                            || self.last_without.get(id).is_some_and(|lost| *lost >= at)
                     };
                     quorum.voters().filter(lost).count()
                 };
                 let needed = quorum.voters().len() / 2 + 1;
                 if needed > 1 && asked.map_or(0, since) < needed {
-                    let what =
-                        format!("broker {broker} begins epoch {epoch}, although a majority hears its leader");
-                    return Err(Violation { invariant: "elections_needed", what });
+                    let what = format!(
+                        "broker {broker} begins epoch {epoch}, although a majority hears its leader"
+                    );
+                    return Err(Violation {
+                        invariant: "elections_needed",
+                        what,
+                    });
                 }
             }
             _ => {

@@ -28,16 +28,21 @@ impl EpochsMonotonic {
         let stored = storage.quorum_state();
         let known = self.stored.entry(broker).or_insert(stored);
         // A node votes once in an epoch, and never changes that vote.
-        let voted_again =
-            stored.epoch == known.epoch && known.voted_for.is_some() && stored.voted_for != known.voted_for;
+        let voted_again = stored.epoch == known.epoch
+            && known.voted_for.is_some()
+            && stored.voted_for != known.voted_for;
         if stored.epoch < known.epoch || voted_again {
-            return violation(format!("broker {broker} had stored {known:?}, and now {stored:?}"));
+            return violation(format!(
+                "broker {broker} had stored {known:?}, and now {stored:?}"
+            ));
         }
         *known = stored;
         let last = self.quorum.entry(broker).or_insert((life, epoch));
         let floor = if last.0 == life { last.1 } else { stored.epoch };
         if epoch < floor {
-            return violation(format!("broker {broker} went back from quorum epoch {floor} to {epoch}"));
+            return violation(format!(
+                "broker {broker} went back from quorum epoch {floor} to {epoch}"
+            ));
         }
         *last = (life, epoch);
         Ok(())
@@ -50,7 +55,10 @@ impl EpochsMonotonic {
     }
 
     pub(super) fn partition(&mut self, look: &Look<'_>, epoch: LeaderEpoch) -> Checked {
-        let last = self.partitions.entry((look.broker, look.id)).or_insert((look.life, epoch));
+        let last = self
+            .partitions
+            .entry((look.broker, look.id))
+            .or_insert((look.life, epoch));
         if last.0 == look.life && epoch < last.1 {
             let (name, broker) = (look.name(), look.broker);
             return violation(format!(
@@ -64,5 +72,8 @@ impl EpochsMonotonic {
 }
 
 fn violation(what: String) -> Checked {
-    Err(Violation { invariant: "epochs_monotonic", what })
+    Err(Violation {
+        invariant: "epochs_monotonic",
+        what,
+    })
 }

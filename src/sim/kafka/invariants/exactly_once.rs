@@ -20,8 +20,14 @@ impl ExactlyOnce {
     pub(super) fn result(&mut self, result: &Record) -> Checked {
         let value = String::from_utf8_lossy(result.value.as_deref().unwrap_or_default());
         if value.parse() != Ok(self.next.0) {
-            let what = format!("the result of record {value} is committed, but record {} is next", self.next);
-            return Err(Violation { invariant: "exactly_once", what });
+            let what = format!(
+                "the result of record {value} is committed, but record {} is next",
+                self.next
+            );
+            return Err(Violation {
+                invariant: "exactly_once",
+                what,
+            });
         }
         self.next = self.next.plus(1);
         Ok(())

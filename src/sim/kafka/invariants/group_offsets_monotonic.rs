@@ -18,9 +18,19 @@ pub struct GroupOffsetsMonotonic {
 
 impl GroupOffsetsMonotonic {
     pub(super) fn record(&mut self, record: &Record) -> Checked {
-        let Some(key) = &record.key else { return Ok(()) };
+        let Some(key) = &record.key else {
+            return Ok(());
+        };
         let decoded = GroupRecord::decode(key, record.value.as_ref());
-        let Some(GroupRecord::Offset { group, topic, partition, value }) = decoded else { return Ok(()) };
+        let Some(GroupRecord::Offset {
+            group,
+            topic,
+            partition,
+            value,
+        }) = decoded
+        else {
+            return Ok(());
+        };
         let place = (group, topic, partition);
         let Some(value) = value else {
             self.committed.remove(&place);
@@ -29,13 +39,18 @@ impl GroupOffsetsMonotonic {
         let before = self.committed.insert(place.clone(), value.offset);
         match before.filter(|before| *before > value.offset) {
             None => Ok(()),
-            Some(before) => violation(format!("{place:?} went back from {before} to {}", value.offset)),
+            Some(before) => violation(format!(
+                "{place:?} went back from {before} to {}",
+                value.offset
+            )),
         }
     }
 
     /// A group's committed offset for a partition.
     pub fn committed(&self, group: &str, topic: &TopicName, partition: i32) -> Option<Offset> {
-        self.committed.get(&(group.to_owned(), topic.clone(), PartitionIndex(partition))).copied()
+        self.committed
+            .get(&(group.to_owned(), topic.clone(), PartitionIndex(partition)))
+            .copied()
     }
 
     /// Checks a successful commit of a consumer.
@@ -51,5 +66,8 @@ impl GroupOffsetsMonotonic {
 }
 
 fn violation(what: String) -> Checked {
-    Err(Violation { invariant: "group_offsets_monotonic", what })
+    Err(Violation {
+        invariant: "group_offsets_monotonic",
+        what,
+    })
 }

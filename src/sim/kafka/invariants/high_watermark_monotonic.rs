@@ -24,16 +24,28 @@ impl HighWatermarkMonotonic {
         let now = (look.life, look.high_watermark, look.log.log_start_offset());
         let last = self.last.insert((look.broker, look.id), now).unwrap_or(now);
         // An empty follower goes back to the beginning of the batch that has its leader's log start.
-        let is_at_start =
-            look.leads.is_none() && look.high_watermark == look.log.log_start_offset() && last.1 == last.2;
+        let is_at_start = look.leads.is_none()
+            && look.high_watermark == look.log.log_start_offset()
+            && last.1 == last.2;
         let what = if look.high_watermark > look.log.log_end_offset() {
-            format!("is {}, beyond the log end offset {}", look.high_watermark, look.log.log_end_offset())
+            format!(
+                "is {}, beyond the log end offset {}",
+                look.high_watermark,
+                look.log.log_end_offset()
+            )
         } else if last.0 == look.life && look.high_watermark < last.1 && !is_at_start {
             format!("went back from {} to {}", last.1, look.high_watermark)
         } else {
             return Ok(());
         };
-        let what = format!("the high watermark of {} on broker {} {what}", look.name(), look.broker);
-        Err(Violation { invariant: "high_watermark_monotonic", what })
+        let what = format!(
+            "the high watermark of {} on broker {} {what}",
+            look.name(),
+            look.broker
+        );
+        Err(Violation {
+            invariant: "high_watermark_monotonic",
+            what,
+        })
     }
 }

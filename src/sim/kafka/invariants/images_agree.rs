@@ -20,7 +20,12 @@ pub(super) struct ImagesAgree {
 }
 
 impl ImagesAgree {
-    pub(super) fn replayed(&mut self, broker: BrokerId, replayed: Offset, image: &MetadataImage) -> Checked {
+    pub(super) fn replayed(
+        &mut self,
+        broker: BrokerId,
+        replayed: Offset,
+        image: &MetadataImage,
+    ) -> Checked {
         if self.at.insert(broker, replayed) == Some(replayed) {
             return Ok(());
         }
@@ -45,11 +50,18 @@ impl ImagesAgree {
     }
 
     fn agrees(&mut self, broker: BrokerId, replayed: Offset, image: &MetadataImage) -> Checked {
-        let (first, known) = self.by_offset.entry(replayed).or_insert_with(|| (broker, image.clone()));
+        let (first, known) = self
+            .by_offset
+            .entry(replayed)
+            .or_insert_with(|| (broker, image.clone()));
         if known == image {
             return Ok(());
         }
-        let what = format!("at offset {replayed} the metadata of brokers {first} and {broker} differ");
-        Err(Violation { invariant: "images_agree", what })
+        let what =
+            format!("at offset {replayed} the metadata of brokers {first} and {broker} differ");
+        Err(Violation {
+            invariant: "images_agree",
+            what,
+        })
     }
 }

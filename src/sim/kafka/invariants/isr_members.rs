@@ -36,7 +36,10 @@ impl IsrMembers {
         }
         self.newest = replayed;
         for (topic_id, topic, partition, state) in image.partitions() {
-            let log = LogId { topic_id, partition };
+            let log = LogId {
+                topic_id,
+                partition,
+            };
             if self.seen.insert(log, state.partition_epoch) == Some(state.partition_epoch) {
                 continue;
             }
@@ -63,5 +66,8 @@ impl IsrMembers {
 }
 
 fn violation(what: String) -> Checked {
-    Err(Violation { invariant: "isr_members", what })
+    Err(Violation {
+        invariant: "isr_members",
+        what,
+    })
 }

@@ -21,10 +21,17 @@ impl LeaderCompleteness {
         history: &History,
         read: &mut dyn FnMut(Offset, Offset) -> Bytes,
     ) -> Checked {
-        let (Some(committed), Some(epoch)) = (history.log(look.id), look.leads) else { return Ok(()) };
+        let (Some(committed), Some(epoch)) = (history.log(look.id), look.leads) else {
+            return Ok(());
+        };
         let end = committed.end_before(epoch);
         let mut at = look.log.log_start_offset();
-        let bytes = read(at, look.log.damaged_from().map_or(end, |damaged| damaged.min(end)));
+        let bytes = read(
+            at,
+            look.log
+                .damaged_from()
+                .map_or(end, |damaged| damaged.min(end)),
+        );
         for (header, _) in batches(&bytes).map_while(Result::ok) {
             let found = BatchMark::from(&header);
             if committed.batch(found.base) != Some(&found) {
@@ -41,6 +48,9 @@ impl LeaderCompleteness {
             look.name(),
             look.log.log_end_offset()
         );
-        Err(Violation { invariant: "leader_completeness", what })
+        Err(Violation {
+            invariant: "leader_completeness",
+            what,
+        })
     }
 }

@@ -41,9 +41,12 @@ impl LogMatching {
     ) -> Checked {
         let replicas = self.logs.entry(look.id).or_default();
         for (other, batches) in replicas.iter().filter(|(other, _)| **other != look.broker) {
-            let Some(seen) = batches.get(&batch.base) else { continue };
+            let Some(seen) = batches.get(&batch.base) else {
+                continue;
+            };
             let other_before = seen.before.zip(before.copied());
-            let differs = seen.batch != *batch || other_before.is_some_and(|(theirs, ours)| theirs != ours);
+            let differs =
+                seen.batch != *batch || other_before.is_some_and(|(theirs, ours)| theirs != ours);
             if seen.batch.epoch == batch.epoch && differs {
                 let what = format!(
                     "{} on broker {} has {batch:?} after {before:?}, on broker {other} it has {:?} after {:?}",
@@ -52,11 +55,20 @@ impl LogMatching {
                     seen.batch,
                     seen.before
                 );
-                return Err(Violation { invariant: "log_matching", what });
+                return Err(Violation {
+                    invariant: "log_matching",
+                    what,
+                });
             }
         }
-        let seen = Seen { batch: *batch, before: before.copied() };
-        replicas.entry(look.broker).or_default().insert(batch.base, seen);
+        let seen = Seen {
+            batch: *batch,
+            before: before.copied(),
+        };
+        replicas
+            .entry(look.broker)
+            .or_default()
+            .insert(batch.base, seen);
         Ok(())
     }
 }

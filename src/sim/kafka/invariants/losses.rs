@@ -30,17 +30,27 @@ impl Losses {
     /// Notes that a broker is about to lose records.
     pub(super) fn happens(&mut self, world: &World, id: BrokerId) {
         let known = images(world).filter_map(|image| Some(image.broker(id)?.epoch));
-        self.lost_in.insert(id, known.chain(self.epochs.get(&id).copied()).max().unwrap_or_default());
+        self.lost_in.insert(
+            id,
+            known
+                .chain(self.epochs.get(&id).copied())
+                .max()
+                .unwrap_or_default(),
+        );
     }
 
     /// True if the broker has lost records, and this metadata is from before its next registration.
     pub(super) fn may_miss(&self, id: BrokerId, image: &MetadataImage) -> bool {
-        self.lost_in.get(&id).is_some_and(|lost| image.broker(id).is_none_or(|known| known.epoch <= *lost))
+        self.lost_in
+            .get(&id)
+            .is_some_and(|lost| image.broker(id).is_none_or(|known| known.epoch <= *lost))
     }
 
     /// True while a running broker does not know of a loss yet.
     pub fn in_sight(&self, world: &World) -> bool {
-        self.lost_in.keys().any(|id| images(world).any(|image| self.may_miss(*id, image)))
+        self.lost_in
+            .keys()
+            .any(|id| images(world).any(|image| self.may_miss(*id, image)))
     }
 
     /// True if no broker has lost records so far.
@@ -50,5 +60,9 @@ impl Losses {
 }
 
 fn images(world: &World) -> impl Iterator<Item = &MetadataImage> {
-    world.ids().into_iter().filter_map(|id| world.broker(id)).map(Broker::image)
+    world
+        .ids()
+        .into_iter()
+        .filter_map(|id| world.broker(id))
+        .map(Broker::image)
 }

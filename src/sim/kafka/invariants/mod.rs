@@ -36,7 +36,9 @@ use std::fmt;
 use bytes::{Bytes, BytesMut};
 
 use tabmq_base::config::{OFFSETS_TOPIC, SHARES_TOPIC};
-use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicPartition};
+use tabmq_base::types::{
+    BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicPartition,
+};
 use tabmq_broker::Broker;
 use tabmq_coordinator::ShareState;
 use tabmq_coordinator::share::schema::ShareRecord;
@@ -117,7 +119,8 @@ pub(super) struct Look<'a> {
 impl Look<'_> {
     /// The log's name in the trace.
     pub(super) fn name(&self) -> String {
-        self.tp.map_or_else(|| "the metadata log".to_owned(), ToString::to_string)
+        self.tp
+            .map_or_else(|| "the metadata log".to_owned(), ToString::to_string)
     }
 
     fn quorum_glance(&self) -> QuorumGlance {
@@ -209,7 +212,9 @@ pub struct Checker {
 impl Checker {
     /// Checks one broker after a step.
     pub fn look_at(&mut self, world: &World, id: BrokerId) -> Checked {
-        let (Some(broker), Some(storage)) = (world.broker(id), world.storage(id)) else { return Ok(()) };
+        let (Some(broker), Some(storage)) = (world.broker(id), world.storage(id)) else {
+            return Ok(());
+        };
         let life = world.incarnation(id);
         let quorum = broker.quorum();
         let epoch = quorum.epoch();
@@ -228,7 +233,10 @@ impl Checker {
         };
         let mut seen = self.seen.remove(&id).unwrap_or_default();
         if seen.life != life {
-            seen = Seen { life, ..Seen::default() };
+            seen = Seen {
+                life,
+                ..Seen::default()
+            };
             self.forget_removed(id, broker);
         }
         let glance = Some(look.quorum_glance());
@@ -243,20 +251,38 @@ impl Checker {
         if let Some(snapshot) = quorum.latest_snapshot() {
             self.images.snapshot(id, snapshot)?;
         }
-        self.isr_members.replayed(world, replayed, image, &self.history, &self.losses)?;
+        self.isr_members
+            .replayed(world, replayed, image, &self.history, &self.losses)?;
         self.look_at_replicas(world, id, &mut seen.replicas)?;
         self.seen.insert(id, seen);
-        broker.replicas().overlooked_by_a_session().map_or(Ok(()), |log| {
-            let what = format!("a fetch session of broker {id} skips {log}, which has changed");
-            Err(Violation { invariant: "progress", what })
-        })
+        broker
+            .replicas()
+            .overlooked_by_a_session()
+            .map_or(Ok(()), |log| {
+                let what = format!("a fetch session of broker {id} skips {log}, which has changed");
+                Err(Violation {
+                    invariant: "progress",
+                    what,
+                })
+            })
     }
 
     /// Checks the replicas of a broker that have changed since they were last `seen`.
-    fn look_at_replicas(&mut self, world: &World, id: BrokerId, seen: &mut Vec<(LogId, Glance)>) -> Checked {
-        let Some(broker) = world.broker(id) else { return Ok(()) };
+    fn look_at_replicas(
+        &mut self,
+        world: &World,
+        id: BrokerId,
+        seen: &mut Vec<(LogId, Glance)>,
+    ) -> Checked {
+        let Some(broker) = world.broker(id) else {
+            return Ok(());
+        };
         let replicas = broker.replicas();
-        if !replicas.glances().map(|(log, ..)| log).eq(seen.iter().map(|(log, _)| *log)) {
+        if !replicas
+            .glances()
+            .map(|(log, ..)| log)
+            .eq(seen.iter().map(|(log, _)| *log))
+        {
             self.forget_removed(id, broker);
             let known: BTreeMap<LogId, Glance> = seen.drain(..).collect();
             for (log, tp, glance) in replicas.glances() {
@@ -277,8 +303,11 @@ impl Checker {
     }
 
     fn look_at_replica(&mut self, world: &World, id: BrokerId, tp: &TopicPartition) -> Checked {
-        let (Some(broker), Some(storage)) = (world.broker(id), world.storage(id)) else { return Ok(()) };
-        let (Some(status), Some(log)) = (broker.replicas().status(tp), broker.replicas().log(tp)) else {
+        let (Some(broker), Some(storage)) = (world.broker(id), world.storage(id)) else {
+            return Ok(());
+        };
+        let (Some(status), Some(log)) = (broker.replicas().status(tp), broker.replicas().log(tp))
+        else {
             return Ok(());
         };
         let look = Look {
@@ -295,22 +324,35 @@ impl Checker {
             return Ok(());
         }
         self.epochs.partition(&look, status.leader_epoch)?;
-        self.look(world, storage, &look, Some(&status)).inspect_err(|_| {
-            self.unchecked.insert(look.id);
-        })
+        self.look(world, storage, &look, Some(&status))
+            .inspect_err(|_| {
+                self.unchecked.insert(look.id);
+            })
     }
 
     /// The progress of the checks of a broker's replicas.
     fn watches_of(&self, id: BrokerId) -> impl Iterator<Item = (LogId, &Watch)> {
-        let first = LogId { topic_id: TopicId::default(), partition: PartitionIndex(0) };
-        let theirs = self.watches.range((id, first)..).take_while(move |((of, _), _)| *of == id);
-        theirs.map(|((_, log), watch)| (*log, watch)).filter(|(log, _)| *log != LogId::METADATA)
+        let first = LogId {
+            topic_id: TopicId::default(),
+            partition: PartitionIndex(0),
+        };
+        let theirs = self
+            .watches
+            .range((id, first)..)
+            .take_while(move |((of, _), _)| *of == id);
+        theirs
+            .map(|((_, log), watch)| (*log, watch))
+            .filter(|(log, _)| *log != LogId::METADATA)
     }
 
     /// Forgets the replicas that were removed from a broker. If one comes back, it is a new replica.
     fn forget_removed(&mut self, id: BrokerId, broker: &Broker) {
         // Both lists are in the order of their log ids.
-        let mut hosted = broker.replicas().glances().map(|(log, _, _)| log).peekable();
+        let mut hosted = broker
+            .replicas()
+            .glances()
+            .map(|(log, _, _)| log)
+            .peekable();
         let mut removed = Vec::new();
         for (log, _) in self.watches_of(id) {
             while hosted.next_if(|other| *other < log).is_some() {}
@@ -341,17 +383,20 @@ impl Checker {
             && watch.durable_end == look.log.durable_end_offset()
             && watch.high_watermark == look.high_watermark
             && watch.leads == look.leads;
-        let elected = look.leads.is_some() && (watch.leads != look.leads || watch.life != look.life);
+        let elected =
+            look.leads.is_some() && (watch.leads != look.leads || watch.life != look.life);
         // A truncation that reads from storage may end lower than it began: at the start of a batch, or at damage.
         let is_cut_further = watch.is_truncating && end < watch.log_end;
         watch.is_truncating = look.log.is_truncating();
-        if watch.life != look.life || watch.truncations != look.log.truncations() || is_cut_further {
+        if watch.life != look.life || watch.truncations != look.log.truncations() || is_cut_further
+        {
             watch.matched = look.log.log_start_offset();
             watch.agreed = watch.matched;
             watch.last = None;
             self.log_matching.forget(look.broker, look.id);
             // A replica that has found damage leaves the ISR, and then fetches committed records again.
-            if storage.was_damaged(look.id) && status.is_some_and(|status| !status.isr.contains(&look.broker))
+            if storage.was_damaged(look.id)
+                && status.is_some_and(|status| !status.isr.contains(&look.broker))
             {
                 self.high_watermark.forget(look.broker, look.id);
                 self.transactions.forget(look.broker, look.id);
@@ -366,9 +411,12 @@ impl Checker {
         if !unchanged {
             self.look_at_log(world, storage, look, elected)?;
         }
-        let known = status.map(|status| status.partition_epoch).unwrap_or_default();
+        let known = status
+            .map(|status| status.partition_epoch)
+            .unwrap_or_default();
         let taken_off = |id| self.reassignments.took_off(look.id, id, known);
-        self.commits_durable.look(world, look, status, &self.losses, taken_off)
+        self.commits_durable
+            .look(world, look, status, &self.losses, taken_off)
     }
 
     /// Checks a log after a change.
@@ -393,15 +441,22 @@ impl Checker {
         self.transactions.look(look)?;
         if elected {
             self.leader_completeness
-                .elected(look, &self.history, &mut |from, to| read(look.log, storage, from, to))?;
+                .elected(look, &self.history, &mut |from, to| {
+                    read(look.log, storage, from, to)
+                })?;
         }
         Ok(())
     }
 
     /// Compares the new batches of a replica with batches of the same epoch on other replicas.
     fn match_batches(&mut self, storage: &FaultyStorage, look: &Look<'_>) -> Checked {
-        let Some(watch) = self.watches.get_mut(&(look.broker, look.id)) else { return Ok(()) };
-        let end = look.log.damaged_from().unwrap_or(look.log.durable_end_offset());
+        let Some(watch) = self.watches.get_mut(&(look.broker, look.id)) else {
+            return Ok(());
+        };
+        let end = look
+            .log
+            .damaged_from()
+            .unwrap_or(look.log.durable_end_offset());
         if watch.matched >= end {
             return Ok(());
         }
@@ -416,8 +471,14 @@ impl Checker {
     }
 
     /// Compares the batches below the replica's high watermark with the committed history, and adds the new ones to it.
-    fn commit(&mut self, storage: &FaultyStorage, look: &Look<'_>) -> Result<Vec<Record>, Violation> {
-        let Some(watch) = self.watches.get_mut(&(look.broker, look.id)) else { return Ok(Vec::new()) };
+    fn commit(
+        &mut self,
+        storage: &FaultyStorage,
+        look: &Look<'_>,
+    ) -> Result<Vec<Record>, Violation> {
+        let Some(watch) = self.watches.get_mut(&(look.broker, look.id)) else {
+            return Ok(Vec::new());
+        };
         if look.tp.is_some() {
             // Retention may have deleted records before this replica had them.
             watch.agreed = watch.agreed.max(look.log.log_start_offset());
@@ -426,7 +487,9 @@ impl Checker {
             return Ok(Vec::new());
         }
         let bytes = read(look.log, storage, watch.agreed, look.high_watermark);
-        let mut new = self.history.extend(look.id, look.tp, &bytes, look.high_watermark, look.epoch);
+        let mut new =
+            self.history
+                .extend(look.id, look.tp, &bytes, look.high_watermark, look.epoch);
         new.extend(self.transactions.committed(look, &bytes)?);
         self.replicas_agree.committed(look, &bytes, &self.history)?;
         watch.agreed = look.high_watermark;
@@ -439,8 +502,10 @@ impl Checker {
                 self.group_offsets.record(record)?;
                 self.revoked_first.record(record)?;
             } else if tp.topic.as_str() == SHARES_TOPIC.name {
-                let decoded =
-                    record.key.as_ref().and_then(|key| ShareRecord::decode(key, record.value.as_ref()));
+                let decoded = record
+                    .key
+                    .as_ref()
+                    .and_then(|key| ShareRecord::decode(key, record.value.as_ref()));
                 self.share_state = decoded.and_then(|record| record.value).unwrap_or_default();
             } else if tp.topic.as_str() == RESULTS {
                 self.exactly_once.result(record)?;
@@ -463,7 +528,11 @@ impl Checker {
 
     /// Call this before a broker loses the writes that it has not flushed.
     pub fn loses_power(&mut self, world: &World, broker: BrokerId) {
-        let watched = self.watches.keys().filter(|(id, _)| *id == broker).map(|(_, log)| *log);
+        let watched = self
+            .watches
+            .keys()
+            .filter(|(id, _)| *id == broker)
+            .map(|(_, log)| *log);
         watched.for_each(|log| self.log_matching.forget(broker, log));
         self.losses.happens(world, broker);
     }
@@ -485,10 +554,13 @@ pub fn read(log: &PartitionLog, storage: &FaultyStorage, from: Offset, to: Offse
             ReadOutcome::OutOfRange => break,
             ReadOutcome::NeedsIo(_) => {
                 let chunks = storage.read_as_written(log.id(), at);
-                log.supply(&chunks, at, to, usize::MAX / 2, true).unwrap_or_default()
+                log.supply(&chunks, at, to, usize::MAX / 2, true)
+                    .unwrap_or_default()
             }
         };
-        let Some((last, _)) = batches(&bytes).map_while(Result::ok).last() else { break };
+        let Some((last, _)) = batches(&bytes).map_while(Result::ok).last() else {
+            break;
+        };
         at = last.next_offset();
         found.extend_from_slice(&bytes);
     }

@@ -17,7 +17,9 @@ pub struct NoDuplicates {
 
 impl NoDuplicates {
     pub(super) fn record(&mut self, tp: &TopicPartition, record: &Record) -> Checked {
-        let Some(name) = record.value.as_deref().and_then(RecordName::read) else { return Ok(()) };
+        let Some(name) = record.value.as_deref().and_then(RecordName::read) else {
+            return Ok(());
+        };
         let places = self.places.entry(name.clone()).or_default();
         places.push((tp.clone(), record.offset));
         if !name.idempotent || places.len() == 1 {

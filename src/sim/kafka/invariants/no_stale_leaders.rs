@@ -25,24 +25,46 @@ pub struct NoStaleLeaders {
 impl NoStaleLeaders {
     /// Notes the ended leaderships of a broker that returns from a long pause.
     pub fn comes_back(&mut self, world: &World, id: BrokerId) {
-        let Some(broker) = world.broker(id) else { return };
-        let others: Vec<_> = world.ids().into_iter().filter(|other| *other != id).collect();
+        let Some(broker) = world.broker(id) else {
+            return;
+        };
+        let others: Vec<_> = world
+            .ids()
+            .into_iter()
+            .filter(|other| *other != id)
+            .collect();
         for tp in broker.replicas().hosted() {
             let (replicas, life) = (broker.replicas(), world.incarnation(id));
-            let (Some(status), Some(log)) = (replicas.status(tp), replicas.log(tp)) else { continue };
+            let (Some(status), Some(log)) = (replicas.status(tp), replicas.log(tp)) else {
+                continue;
+            };
             let newest = others.iter().filter_map(|other| {
                 let image = world.broker(*other)?.image();
-                Some(image.partition(log.id().topic_id, log.id().partition)?.leader_epoch)
+                Some(
+                    image
+                        .partition(log.id().topic_id, log.id().partition)?
+                        .leader_epoch,
+                )
             });
-            if status.role == "leader" && newest.max().is_some_and(|newest| newest > status.leader_epoch) {
-                let ended = Ended { life, epoch: status.leader_epoch, log_end: status.log_end };
+            if status.role == "leader"
+                && newest
+                    .max()
+                    .is_some_and(|newest| newest > status.leader_epoch)
+            {
+                let ended = Ended {
+                    life,
+                    epoch: status.leader_epoch,
+                    log_end: status.log_end,
+                };
                 self.ended.insert((id, log.id()), ended);
             }
         }
     }
 
     pub(super) fn look(&mut self, look: &Look<'_>) -> Checked {
-        let Some(ended) = self.ended.get(&(look.broker, look.id)) else { return Ok(()) };
+        let Some(ended) = self.ended.get(&(look.broker, look.id)) else {
+            return Ok(());
+        };
         if ended.life != look.life || look.leads != Some(ended.epoch) {
             self.ended.remove(&(look.broker, look.id));
             return Ok(());
@@ -56,6 +78,9 @@ impl NoStaleLeaders {
             look.name(),
             ended.epoch
         );
-        Err(Violation { invariant: "no_stale_leaders", what })
+        Err(Violation {
+            invariant: "no_stale_leaders",
+            what,
+        })
     }
 }

@@ -23,20 +23,42 @@ pub struct OneHolder {
 
 impl OneHolder {
     /// Checks the records that members have according to the leader of `epoch`.
-    pub fn look(&mut self, epoch: LeaderEpoch, held: &[HeldRecords], deliveries_max: i64) -> Checked {
+    pub fn look(
+        &mut self,
+        epoch: LeaderEpoch,
+        held: &[HeldRecords],
+        deliveries_max: i64,
+    ) -> Checked {
         let before = self.held.insert(epoch, held.to_vec()).unwrap_or_default();
-        for HeldRecords { first, last, member, deliveries, .. } in held {
+        for HeldRecords {
+            first,
+            last,
+            member,
+            deliveries,
+            ..
+        } in held
+        {
             if i64::from(*deliveries) > deliveries_max {
-                return violation(format!("record {first} has {deliveries} of {deliveries_max} deliveries"));
+                return violation(format!(
+                    "record {first} has {deliveries} of {deliveries_max} deliveries"
+                ));
             }
-            let mut overlapping = before.iter().filter(|other| other.first <= *last && other.last >= *first);
+            let mut overlapping = before
+                .iter()
+                .filter(|other| other.first <= *last && other.last >= *first);
             if let Some(other) = overlapping.find(|other| other.member != *member) {
-                return violation(format!("{member} got records {first} to {last} during {other:?}"));
+                return violation(format!(
+                    "{member} got records {first} to {last} during {other:?}"
+                ));
             }
             for offset in first.0..=last.0 {
-                let earlier = self.last.insert((epoch, offset), (member.clone(), *deliveries));
+                let earlier = self
+                    .last
+                    .insert((epoch, offset), (member.clone(), *deliveries));
                 if earlier.is_some_and(|(other, count)| other != *member && count >= *deliveries) {
-                    return violation(format!("two members got delivery {deliveries} of record {offset}"));
+                    return violation(format!(
+                        "two members got delivery {deliveries} of record {offset}"
+                    ));
                 }
             }
         }
@@ -45,5 +67,8 @@ impl OneHolder {
 }
 
 fn violation(what: String) -> Checked {
-    Err(Violation { invariant: "one_holder", what })
+    Err(Violation {
+        invariant: "one_holder",
+        what,
+    })
 }

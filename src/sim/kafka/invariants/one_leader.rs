@@ -16,7 +16,9 @@ pub(super) struct OneLeader {
 
 impl OneLeader {
     pub(super) fn look(&mut self, world: &World, look: &Look<'_>) -> Checked {
-        let Some(epoch) = look.leads else { return Ok(()) };
+        let Some(epoch) = look.leads else {
+            return Ok(());
+        };
         if look.tp.is_none() && !self.leaders.contains_key(&(look.id, epoch)) {
             self.elected(world, look.broker, epoch)?;
         }
@@ -24,16 +26,27 @@ impl OneLeader {
         if first == look.broker {
             return Ok(());
         }
-        let what = format!("brokers {first} and {} both led {} in epoch {epoch}", look.broker, look.name());
-        Err(Violation { invariant: "one_leader", what })
+        let what = format!(
+            "brokers {first} and {} both led {} in epoch {epoch}",
+            look.broker,
+            look.name()
+        );
+        Err(Violation {
+            invariant: "one_leader",
+            what,
+        })
     }
 
     fn elected(&self, world: &World, leader: BrokerId, epoch: LeaderEpoch) -> Checked {
         // The voters in the leader's own log elect it, committed or not (KIP-853).
-        let Some(quorum) = world.broker(leader).map(Broker::quorum) else { return Ok(()) };
+        let Some(quorum) = world.broker(leader).map(Broker::quorum) else {
+            return Ok(());
+        };
         let voted = |id: &BrokerId| {
             let directory = quorum.voter_directory(*id).unwrap_or_default();
-            let stored = world.voter_storage(*id, directory).map(FaultyStorage::quorum_state);
+            let stored = world
+                .voter_storage(*id, directory)
+                .map(FaultyStorage::quorum_state);
             let stored = stored.unwrap_or_default();
             // A voter in a later epoch has overwritten its vote.
             stored.epoch > epoch || (stored.epoch == epoch && stored.voted_for == Some(leader))
@@ -42,7 +55,11 @@ impl OneLeader {
         if votes > quorum.voters().len() / 2 {
             return Ok(());
         }
-        let what = format!("broker {leader} leads the quorum in epoch {epoch} with {votes} votes stored");
-        Err(Violation { invariant: "one_leader", what })
+        let what =
+            format!("broker {leader} leads the quorum in epoch {epoch} with {votes} votes stored");
+        Err(Violation {
+            invariant: "one_leader",
+            what,
+        })
     }
 }

@@ -28,10 +28,16 @@ impl OneOwner {
         for (topic, partitions) in share {
             for partition in partitions {
                 let place = (group.to_owned(), generation, topic.clone(), *partition);
-                let owner = self.owners.entry(place.clone()).or_insert_with(|| member.to_owned());
+                let owner = self
+                    .owners
+                    .entry(place.clone())
+                    .or_insert_with(|| member.to_owned());
                 if owner != member {
                     let what = format!("{place:?} is assigned to {owner} and to {member}");
-                    return Err(Violation { invariant: "one_owner", what });
+                    return Err(Violation {
+                        invariant: "one_owner",
+                        what,
+                    });
                 }
             }
         }

@@ -25,14 +25,22 @@ impl PartitionOrder {
             let mut seen = BTreeSet::new();
             let mut last: BTreeMap<String, u64> = BTreeMap::new();
             for record in log.records() {
-                let Some(name) = record.value.as_deref().and_then(RecordName::read) else { continue };
+                let Some(name) = record.value.as_deref().and_then(RecordName::read) else {
+                    continue;
+                };
                 if !self.acked.contains(&name) || !seen.insert(name.clone()) {
                     continue;
                 }
                 let before = last.insert(name.producer.clone(), name.number);
                 if let Some(before) = before.filter(|before| *before > name.number) {
-                    let what = format!("in {:?}, {name} at {} comes after {before}", log.tp, record.offset);
-                    return Err(Violation { invariant: "partition_order", what });
+                    let what = format!(
+                        "in {:?}, {name} at {} comes after {before}",
+                        log.tp, record.offset
+                    );
+                    return Err(Violation {
+                        invariant: "partition_order",
+                        what,
+                    });
                 }
             }
         }

@@ -14,11 +14,19 @@ pub fn metadata_caught_up(world: &World) -> Option<String> {
             return Some(format!("broker {id} does not run"));
         };
         if *replayed.get_or_insert(broker.replayed()) != broker.replayed() {
-            return Some(format!("broker {id} has replayed {} of the metadata", broker.replayed()));
+            return Some(format!(
+                "broker {id} has replayed {} of the metadata",
+                broker.replayed()
+            ));
         }
         let quorum = broker.quorum();
-        if quorum.voter_directory(id).is_some_and(|known| !known.is_nil() && known != quorum.directory()) {
-            return Some(format!("broker {id} is a voter with a storage that it has lost"));
+        if quorum
+            .voter_directory(id)
+            .is_some_and(|known| !known.is_nil() && known != quorum.directory())
+        {
+            return Some(format!(
+                "broker {id} is a voter with a storage that it has lost"
+            ));
         }
         for (_, topic, partition, state) in broker.image().partitions() {
             if state.leader.is_none() || state.isr.len() != state.replicas.len() {
@@ -36,13 +44,21 @@ pub fn all_caught_up(world: &World, history: &History) -> Option<String> {
         return Some(missing);
     }
     for id in world.ids() {
-        let Some(broker) = world.broker(id) else { continue };
+        let Some(broker) = world.broker(id) else {
+            continue;
+        };
         for (topic_id, topic, partition, state) in broker.image().partitions() {
             if !state.replicas.contains(&id) {
                 continue;
             }
-            let tp = tabmq_base::types::TopicPartition { topic: topic.name.clone(), partition };
-            let log = tabmq_base::types::LogId { topic_id, partition };
+            let tp = tabmq_base::types::TopicPartition {
+                topic: topic.name.clone(),
+                partition,
+            };
+            let log = tabmq_base::types::LogId {
+                topic_id,
+                partition,
+            };
             let end = history.log(log).map(|log| log.end()).unwrap_or_default();
             let status = broker.replicas().status(&tp);
             let caught_up = status.as_ref().is_some_and(|status| {

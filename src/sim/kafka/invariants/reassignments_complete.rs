@@ -21,7 +21,9 @@ impl ReassignmentsComplete {
     /// True if broker `id` was removed from the partition after the partition epoch `known`. It may have been added
     /// again since.
     pub(super) fn took_off(&self, log: LogId, id: BrokerId, known: PartitionEpoch) -> bool {
-        self.taken_off.get(&(log, id)).is_some_and(|epoch| *epoch > known)
+        self.taken_off
+            .get(&(log, id))
+            .is_some_and(|epoch| *epoch > known)
     }
 
     pub(super) fn replayed(&mut self, replayed: Offset, image: &MetadataImage) -> Checked {
@@ -30,13 +32,25 @@ impl ReassignmentsComplete {
         }
         self.newest = replayed;
         for (topic_id, topic, partition, state) in image.partitions() {
-            let log = LogId { topic_id, partition };
-            if self.last.get(&log).is_some_and(|last| last.partition_epoch == state.partition_epoch) {
+            let log = LogId {
+                topic_id,
+                partition,
+            };
+            if self
+                .last
+                .get(&log)
+                .is_some_and(|last| last.partition_epoch == state.partition_epoch)
+            {
                 continue;
             }
             let before = self.last.insert(log, state.clone());
             let name = format!("{}-{partition}", topic.name);
-            if let Some(id) = state.isr.iter().chain(&state.elr).find(|id| !state.replicas.contains(id)) {
+            if let Some(id) = state
+                .isr
+                .iter()
+                .chain(&state.elr)
+                .find(|id| !state.replicas.contains(id))
+            {
                 return violation(format!(
                     "broker {id} is in the ISR or ELR of {name}, but is no replica: {state:?}"
                 ));
@@ -46,12 +60,17 @@ impl ReassignmentsComplete {
                     self.taken_off.insert((log, *id), state.partition_epoch);
                 }
             }
-            let next = |before: &&PartitionState| before.partition_epoch.0 + 1 == state.partition_epoch.0;
+            let next =
+                |before: &&PartitionState| before.partition_epoch.0 + 1 == state.partition_epoch.0;
             if let Some(before) = before.as_ref().filter(next)
                 && completes(before, state)
-                && must_be_in_sync(before, state).iter().any(|id| !state.isr.contains(id))
+                && must_be_in_sync(before, state)
+                    .iter()
+                    .any(|id| !state.isr.contains(id))
             {
-                return violation(format!("{name} was reassigned from {before:?} to {state:?}"));
+                return violation(format!(
+                    "{name} was reassigned from {before:?} to {state:?}"
+                ));
             }
         }
         Ok(())
@@ -62,7 +81,12 @@ impl ReassignmentsComplete {
 /// instead.
 fn completes(before: &PartitionState, after: &PartitionState) -> bool {
     let without = |gone: &[BrokerId]| -> BTreeSet<BrokerId> {
-        before.replicas.iter().copied().filter(|id| !gone.contains(id)).collect()
+        before
+            .replicas
+            .iter()
+            .copied()
+            .filter(|id| !gone.contains(id))
+            .collect()
     };
     let now: BTreeSet<BrokerId> = after.replicas.iter().copied().collect();
     let ended = before.is_reassigning() && !after.is_reassigning();
@@ -78,5 +102,8 @@ fn must_be_in_sync<'a>(before: &'a PartitionState, after: &'a PartitionState) ->
 }
 
 fn violation(what: String) -> Checked {
-    Err(Violation { invariant: "reassignments_complete", what })
+    Err(Violation {
+        invariant: "reassignments_complete",
+        what,
+    })
 }

@@ -23,12 +23,17 @@ impl ReplicasAgree {
                     look.name(),
                     look.broker
                 );
-                return Err(Violation { invariant: "replicas_agree", what });
+                return Err(Violation {
+                    invariant: "replicas_agree",
+                    what,
+                });
             }
             at = Some(found.next);
         }
         // After a restart a leader's high watermark is its log start, which DeleteRecords may have left within a batch.
-        let around = history.log(look.id).and_then(|log| log.batch_around(look.high_watermark));
+        let around = history
+            .log(look.id)
+            .and_then(|log| log.batch_around(look.high_watermark));
         let is_within = around.is_some_and(|batch| at.is_none_or(|at| at == batch.base));
         if is_within || at.is_some_and(|at| at >= look.high_watermark) {
             return Ok(());
@@ -39,6 +44,9 @@ impl ReplicasAgree {
             look.broker,
             look.high_watermark
         );
-        Err(Violation { invariant: "replicas_agree", what })
+        Err(Violation {
+            invariant: "replicas_agree",
+            what,
+        })
     }
 }

@@ -18,18 +18,33 @@ pub(super) struct RevokedFirst {
 
 impl RevokedFirst {
     pub(super) fn record(&mut self, record: &Record) -> Checked {
-        let decoded = record.key.as_ref().and_then(|key| GroupRecord::decode(key, record.value.as_ref()));
-        let Some(GroupRecord::Consumer { group, kind: GroupKind::Consumer, change }) = decoded else {
+        let decoded = record
+            .key
+            .as_ref()
+            .and_then(|key| GroupRecord::decode(key, record.value.as_ref()));
+        let Some(GroupRecord::Consumer {
+            group,
+            kind: GroupKind::Consumer,
+            change,
+        }) = decoded
+        else {
             return Ok(());
         };
-        let GroupChange::Current(member, current) = change else { return Ok(()) };
+        let GroupChange::Current(member, current) = change else {
+            return Ok(());
+        };
         let owners = self.owners.entry(group).or_default();
         owners.retain(|_, owner| *owner != member);
-        for place in current.iter().flat_map(|current| current.assigned.keys().chain(current.revoking.keys()))
+        for place in current
+            .iter()
+            .flat_map(|current| current.assigned.keys().chain(current.revoking.keys()))
         {
             if let Some(owner) = owners.insert(*place, member.clone()) {
                 let what = format!("{member} got {place}, which {owner} has not given up");
-                return Err(Violation { invariant: "revoked_first", what });
+                return Err(Violation {
+                    invariant: "revoked_first",
+                    what,
+                });
             }
         }
         Ok(())

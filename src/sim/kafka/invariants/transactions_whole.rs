@@ -45,8 +45,14 @@ pub struct TransactionsWhole {
 
 impl TransactionsWhole {
     /// Takes newly committed batches. Returns the records whose transactions end in these batches.
-    pub(super) fn committed(&mut self, look: &Look<'_>, bytes: &Bytes) -> Result<Vec<Record>, Violation> {
-        let Some(tp) = look.tp else { return Ok(Vec::new()) };
+    pub(super) fn committed(
+        &mut self,
+        look: &Look<'_>,
+        bytes: &Bytes,
+    ) -> Result<Vec<Record>, Violation> {
+        let Some(tp) = look.tp else {
+            return Ok(Vec::new());
+        };
         let mut ended = Vec::new();
         for (header, range) in batches(bytes).map_while(Result::ok) {
             let end = self.ends.entry(look.id).or_default();
@@ -54,20 +60,36 @@ impl TransactionsWhole {
                 continue;
             }
             *end = header.next_offset();
-            let Some(id) = header.producer_id.filter(|_| header.is_transactional()) else { continue };
+            let Some(id) = header.producer_id.filter(|_| header.is_transactional()) else {
+                continue;
+            };
             let batch = bytes.slice(range);
             if !header.is_control() {
-                let new = || Open { first: header.base_offset, records: Vec::new() };
+                let new = || Open {
+                    first: header.base_offset,
+                    records: Vec::new(),
+                };
                 let open = self.open.entry((look.id, id)).or_insert_with(new);
-                open.records.extend(decode_records(&batch).unwrap_or_default());
+                open.records
+                    .extend(decode_records(&batch).unwrap_or_default());
                 continue;
             }
             let open = self.open.remove(&(look.id, id));
             let commits = TxnMarker::read(&header, &batch).is_some_and(|marker| marker.commit);
-            let records = open.filter(|_| commits).map(|open| open.records).unwrap_or_default();
+            let records = open
+                .filter(|_| commits)
+                .map(|open| open.records)
+                .unwrap_or_default();
             for record in &records {
-                let Some(name) = record.value.as_deref().and_then(RecordName::read) else { continue };
-                if !self.visible.entry(name.clone()).or_default().insert(tp.clone()) {
+                let Some(name) = record.value.as_deref().and_then(RecordName::read) else {
+                    continue;
+                };
+                if !self
+                    .visible
+                    .entry(name.clone())
+                    .or_default()
+                    .insert(tp.clone())
+                {
                     return violation(format!("{name} is in {tp} twice")).map(|()| Vec::new());
                 }
             }
@@ -78,21 +100,37 @@ impl TransactionsWhole {
 
     /// Checks a leader's last stable offset.
     pub(super) fn look(&mut self, look: &Look<'_>) -> Checked {
-        let Some(tp) = look.tp.filter(|_| look.leads.is_some()) else { return Ok(()) };
+        let Some(tp) = look.tp.filter(|_| look.leads.is_some()) else {
+            return Ok(());
+        };
         let stable = look.log.last_stable_offset(look.high_watermark);
-        let last = self.stable.insert((look.broker, look.id), (look.life, stable));
+        let last = self
+            .stable
+            .insert((look.broker, look.id), (look.life, stable));
         if let Some((life, before)) = last
             && life == look.life
             && stable < before
         {
-            return violation(format!("the last stable offset of {tp} went back from {before} to {stable}"));
+            return violation(format!(
+                "the last stable offset of {tp} went back from {before} to {stable}"
+            ));
         }
-        let of_log =
-            self.open.range((look.id, ProducerId(i64::MIN))..).take_while(|((log, _), _)| *log == look.id);
-        let first = of_log.map(|(_, open)| open.first).filter(|first| *first < look.high_watermark).min();
+        let of_log = self
+            .open
+            .range((look.id, ProducerId(i64::MIN))..)
+            .take_while(|((log, _), _)| *log == look.id);
+        let first = of_log
+            .map(|(_, open)| open.first)
+            .filter(|first| *first < look.high_watermark)
+            .min();
         match first.filter(|first| stable > *first) {
             // The transaction's marker may be below a high watermark that only this leader knows yet.
-            Some(first) if self.ends.get(&look.id).is_some_and(|end| *end >= look.high_watermark) => {
+            Some(first)
+                if self
+                    .ends
+                    .get(&look.id)
+                    .is_some_and(|end| *end >= look.high_watermark) =>
+            {
                 violation(format!(
                     "the last stable offset of {tp} is {stable}, but a transaction is open since {first}"
                 ))
@@ -110,20 +148,31 @@ impl TransactionsWhole {
     pub fn is_open(&self) -> Option<String> {
         let open = self.open.iter().next();
         open.map(|((log, id), open)| {
-            format!("the transaction of producer {id} in {log} is open since {}", open.first)
+            format!(
+                "the transaction of producer {id} in {log} is open since {}",
+                open.first
+            )
         })
     }
 
     /// The records of committed transactions, each with its partition.
     pub fn visible(&self) -> impl Iterator<Item = (RecordName, TopicPartition)> {
-        self.visible.iter().flat_map(|(name, places)| places.iter().map(|tp| (name.clone(), tp.clone())))
+        self.visible
+            .iter()
+            .flat_map(|(name, places)| places.iter().map(|tp| (name.clone(), tp.clone())))
     }
 
     /// A consumer with `read_committed` has got a record.
     pub fn seen(&self, name: &RecordName, tp: &TopicPartition) -> Checked {
-        match self.visible.get(name).is_some_and(|places| places.contains(tp)) {
+        match self
+            .visible
+            .get(name)
+            .is_some_and(|places| places.contains(tp))
+        {
             true => Ok(()),
-            false => violation(format!("a consumer got {name} of {tp}, whose transaction is not committed")),
+            false => violation(format!(
+                "a consumer got {name} of {tp}, whose transaction is not committed"
+            )),
         }
     }
 
@@ -148,5 +197,8 @@ impl TransactionsWhole {
 }
 
 fn violation(what: String) -> Checked {
-    Err(Violation { invariant: "transactions_whole", what })
+    Err(Violation {
+        invariant: "transactions_whole",
+        what,
+    })
 }

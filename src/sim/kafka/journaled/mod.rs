@@ -35,11 +35,16 @@ impl Database for Rows {
         let (fault, mut stored) = (self.fault.take(), self.stored.borrow_mut());
         if fault != Some(false) {
             for change in &commit.changes {
-                self.puts.set(self.puts.get() + change.chunks.len() + change.rows.len());
+                self.puts
+                    .set(self.puts.get() + change.chunks.len() + change.rows.len());
                 stored.apply(change.clone());
             }
             for (key, value) in commit.meta.iter().cloned() {
-                stored.execute(IoOp::WriteMeta { key, value, flush: false });
+                stored.execute(IoOp::WriteMeta {
+                    key,
+                    value,
+                    flush: false,
+                });
             }
         }
         fault.map_or(Ok(()), |_| Err(IoError::QuotaExceeded))
@@ -47,8 +52,15 @@ impl Database for Rows {
 
     async fn read(&self, reads: &[Read]) -> Result<Vec<Vec<Chunk>>, IoError> {
         let stored = self.stored.borrow();
-        let read = |&Read { log, from, bytes_max }: &Read| {
-            let below = stored.read(log, from, 0).first().map_or(0, |first| first.bytes.len());
+        let read = |&Read {
+                        log,
+                        from,
+                        bytes_max,
+                    }: &Read| {
+            let below = stored
+                .read(log, from, 0)
+                .first()
+                .map_or(0, |first| first.bytes.len());
             let mut rows = stored.read(log, from, bytes_max.saturating_add(below));
             // No more than a database has to bring.
             while let Some((_, rest)) = rows.split_last()
@@ -86,8 +98,16 @@ impl Journaled {
             step_logs: up_to(4),
             row_bytes: up_to(4000),
         };
-        let rows = Rows { stored: RefCell::new(stored), ..Rows::default() };
-        Journaled { rows, journal: Journal::new(limits), limits, rng }
+        let rows = Rows {
+            stored: RefCell::new(stored),
+            ..Rows::default()
+        };
+        Journaled {
+            rows,
+            journal: Journal::new(limits),
+            limits,
+            rng,
+        }
     }
 
     /// Replaces the contents.
@@ -103,7 +123,9 @@ impl Journaled {
         }
         assert_eq!(at_once(self.journal.write(&self.rows, ops)), Ok(()));
         let is_idle = self.rng.below(8) == 0;
-        self.rows.fault.set([true, false].get(self.rng.below(20) as usize).copied());
+        self.rows
+            .fault
+            .set([true, false].get(self.rng.below(20) as usize).copied());
         if self.journal.due() >= if is_idle { Due::WhenIdle } else { Due::Soon } {
             let _ = at_once(self.journal.step(&self.rows));
         } else if is_idle {
@@ -116,11 +138,27 @@ impl Journaled {
     }
 
     /// Reads, and panics unless the result is what `model` has.
-    pub fn read(&self, model: &MemoryStorage, log: LogId, from: Offset, bytes_max: usize) -> Vec<Chunk> {
-        let found = at_once(self.journal.read(&self.rows, &[Read { log, from, bytes_max }]));
+    pub fn read(
+        &self,
+        model: &MemoryStorage,
+        log: LogId,
+        from: Offset,
+        bytes_max: usize,
+    ) -> Vec<Chunk> {
+        let found = at_once(self.journal.read(
+            &self.rows,
+            &[Read {
+                log,
+                from,
+                bytes_max,
+            }],
+        ));
         let found = found.unwrap_or_default().concat();
         let expected = model.read(log, from, bytes_max.max(size_of(&found)));
-        assert!(found == expected, "the journal reads {log} at {from} as {found:?}, not as {expected:?}");
+        assert!(
+            found == expected,
+            "the journal reads {log} at {from} as {found:?}, not as {expected:?}"
+        );
         found
     }
 
@@ -128,12 +166,19 @@ impl Journaled {
     pub fn reopen(&mut self, model: &mut MemoryStorage) {
         self.journal = Journal::new(self.limits);
         let mut found = self.rows.stored.get_mut().inventory();
-        assert_eq!(at_once(self.journal.complete(&self.rows, &mut found)), Ok(()));
+        assert_eq!(
+            at_once(self.journal.complete(&self.rows, &mut found)),
+            Ok(())
+        );
         let mut expected = model.inventory();
         for inventory in [&mut found, &mut expected] {
             inventory.rows.retain(|_, rows| !rows.is_empty());
         }
-        assert_eq!((found.meta, found.rows), (expected.meta, expected.rows), "the journal's inventory");
+        assert_eq!(
+            (found.meta, found.rows),
+            (expected.meta, expected.rows),
+            "the journal's inventory"
+        );
         let logs = [model.log_ids(), self.rows.stored.get_mut().log_ids()].concat();
         for log in logs.into_iter().filter(|log| *log != ENTRIES) {
             self.read(model, log, Offset::ZERO, usize::MAX);

@@ -3,12 +3,24 @@ use tabmq_base::types::{PartitionIndex, TopicId, Uuid};
 use tabmq_log::io::{Claim, SegmentRow};
 
 fn log(partition: u64) -> LogId {
-    LogId { topic_id: TopicId(Uuid::from_u128(7)), partition: PartitionIndex(partition as i32) }
+    LogId {
+        topic_id: TopicId(Uuid::from_u128(7)),
+        partition: PartitionIndex(partition as i32),
+    }
 }
 
 fn append(log: LogId, base: i64, size: usize) -> IoOp {
-    let chunks = vec![Chunk { base: Offset(base), bytes: vec![base as u8; size].into() }];
-    IoOp::Append { log, chunks, rows: Vec::new(), flush: false, claim: Claim::None }
+    let chunks = vec![Chunk {
+        base: Offset(base),
+        bytes: vec![base as u8; size].into(),
+    }];
+    IoOp::Append {
+        log,
+        chunks,
+        rows: Vec::new(),
+        flush: false,
+        claim: Claim::None,
+    }
 }
 
 /// Any operation that a log may submit now.
@@ -20,27 +32,78 @@ fn any_op(rng: &mut Rng, model: &MemoryStorage) -> IoOp {
     let mut bytes = || {
         // Some look like a bundle.
         let head: &[u8] = if rng.below(10) == 0 { b"\xffBDL" } else { b"" };
-        [head, &vec![rng.below(256) as u8; 1 + rng.below(400) as usize]].concat().into()
+        [
+            head,
+            &vec![rng.below(256) as u8; 1 + rng.below(400) as usize],
+        ]
+        .concat()
+        .into()
     };
-    let (chunk, second, row) = (Chunk { base: from, bytes: bytes() }, bytes(), bytes());
+    let (chunk, second, row) = (
+        Chunk {
+            base: from,
+            bytes: bytes(),
+        },
+        bytes(),
+        bytes(),
+    );
     let rows = |count: u64| {
-        [from, to].into_iter().take(count as usize).map(|base| SegmentRow { base, bytes: row.clone() })
+        [from, to]
+            .into_iter()
+            .take(count as usize)
+            .map(|base| SegmentRow {
+                base,
+                bytes: row.clone(),
+            })
     };
     let rows: Vec<SegmentRow> = rows(rng.below(if from < to { 3 } else { 2 })).collect();
     match rng.below(30) {
         0 => IoOp::DeleteLog { log },
         1 => IoOp::DeleteBefore { log, before: from },
-        2 => IoOp::Truncate { log, to, keep: None, rows },
-        3 => IoOp::Truncate { log, to: to.plus(1), keep: Some(chunk), rows },
-        4 => IoOp::Truncate { log, to: Offset(end), keep: model.last_chunk(log), rows },
+        2 => IoOp::Truncate {
+            log,
+            to,
+            keep: None,
+            rows,
+        },
+        3 => IoOp::Truncate {
+            log,
+            to: to.plus(1),
+            keep: Some(chunk),
+            rows,
+        },
+        4 => IoOp::Truncate {
+            log,
+            to: Offset(end),
+            keep: model.last_chunk(log),
+            rows,
+        },
         5 | 6 => {
             let chunks = Vec::from_iter((from < to && rng.below(2) == 0).then_some(chunk));
-            IoOp::Rewrite { log, from, to, chunks, rows, gone: vec![one] }
+            IoOp::Rewrite {
+                log,
+                from,
+                to,
+                chunks,
+                rows,
+                gone: vec![one],
+            }
         }
-        7 => IoOp::WriteMeta { key: "key".into(), value: second, flush: false },
+        7 => IoOp::WriteMeta {
+            key: "key".into(),
+            value: second,
+            flush: false,
+        },
         kind => {
-            let chunks = [(end, chunk.bytes), (end + 2, second)].into_iter().take(1 + kind as usize % 2);
-            let chunks = chunks.map(|(base, bytes)| Chunk { base: Offset(base), bytes }).collect();
+            let chunks = [(end, chunk.bytes), (end + 2, second)]
+                .into_iter()
+                .take(1 + kind as usize % 2);
+            let chunks = chunks
+                .map(|(base, bytes)| Chunk {
+                    base: Offset(base),
+                    bytes,
+                })
+                .collect();
             IoOp::Append {
                 log,
                 chunks,
@@ -64,7 +127,12 @@ fn any_commits_read_back_as_from_a_plain_storage_through_failures_and_crashes() 
                 model.execute(ops[ops.len() - 1].clone());
             }
             journaled.write(&Vec::from_iter(&ops));
-            journaled.read(&model, log(rng.below(6)), Offset(rng.below(30) as i64), rng.below(2000) as usize);
+            journaled.read(
+                &model,
+                log(rng.below(6)),
+                Offset(rng.below(30) as i64),
+                rng.below(2000) as usize,
+            );
             journaled.clone().reopen(&mut model);
         }
     }
@@ -73,7 +141,9 @@ fn any_commits_read_back_as_from_a_plain_storage_through_failures_and_crashes() 
 /// Sends that append to each of `logs`, with the steps that are due between them. Returns the number of puts.
 fn puts_of(rows: &Rows, journal: &Journal, logs: u64, sends: i64) -> usize {
     for send in 0..sends {
-        let ops: Vec<IoOp> = (0..logs).map(|partition| append(log(partition), send, 200)).collect();
+        let ops: Vec<IoOp> = (0..logs)
+            .map(|partition| append(log(partition), send, 200))
+            .collect();
         assert_eq!(at_once(journal.write(rows, &Vec::from_iter(&ops))), Ok(()));
         if journal.due() >= Due::Soon {
             assert!(at_once(journal.step(rows)).is_ok());
@@ -94,10 +164,23 @@ fn a_commit_to_many_logs_is_one_row_and_the_journal_stays_small() {
 
 #[test]
 fn a_commit_that_is_split_into_entries_reads_back_whole() {
-    let (rows, journal) = (Rows::default(), tabmq_storage::journal::with_entries_of(1000));
+    let (rows, journal) = (
+        Rows::default(),
+        tabmq_storage::journal::with_entries_of(1000),
+    );
     assert_eq!(puts_of(&rows, &journal, 10, 2), 8);
-    assert!(rows.stored.borrow().chunks(ENTRIES).iter().all(|entry| entry.bytes.len() <= 1000));
-    let reads = Vec::from_iter((0..10).map(|at| Read { log: log(at), from: Offset(0), bytes_max: 1000 }));
+    assert!(
+        rows.stored
+            .borrow()
+            .chunks(ENTRIES)
+            .iter()
+            .all(|entry| entry.bytes.len() <= 1000)
+    );
+    let reads = Vec::from_iter((0..10).map(|at| Read {
+        log: log(at),
+        from: Offset(0),
+        bytes_max: 1000,
+    }));
     for journal in [journal, Journal::default()] {
         let found = at_once(journal.read(&rows, &reads)).unwrap();
         assert_eq!(Vec::from_iter(found.iter().map(Vec::len)), [2; 10]);
@@ -111,8 +194,16 @@ fn the_truncations_after_a_failed_write_move_nothing_and_copy_no_bundle() {
         puts_of(&rows, &journal, 100, 20);
         while is_moved && at_once(journal.step(&rows)) == Ok(false) {}
         let before = rows.stored.borrow().size_bytes();
-        let keep = Some(Chunk { base: Offset(19), bytes: vec![19; 200].into() });
-        let cut = |at| IoOp::Truncate { log: log(at), to: Offset(20), keep: keep.clone(), rows: Vec::new() };
+        let keep = Some(Chunk {
+            base: Offset(19),
+            bytes: vec![19; 200].into(),
+        });
+        let cut = |at| IoOp::Truncate {
+            log: log(at),
+            to: Offset(20),
+            keep: keep.clone(),
+            rows: Vec::new(),
+        };
         rows.puts.take();
         assert_eq!(
             at_once(journal.write(&rows, &Vec::from_iter(&Vec::from_iter((0..100).map(cut))))),
@@ -129,25 +220,43 @@ fn the_records_of_deleted_logs_leave_the_journal() {
     puts_of(&rows, &journal, 10, 3);
     assert_eq!((journal.due(), journal.frees_space()), (Due::Never, false));
     let deletions = Vec::from_iter((0..10).map(|at| IoOp::DeleteLog { log: log(at) }));
-    assert_eq!(at_once(journal.write(&rows, &Vec::from_iter(&deletions))), Ok(()));
-    assert_eq!((journal.due(), journal.frees_space()), (Due::WhenIdle, true));
+    assert_eq!(
+        at_once(journal.write(&rows, &Vec::from_iter(&deletions))),
+        Ok(())
+    );
+    assert_eq!(
+        (journal.due(), journal.frees_space()),
+        (Due::WhenIdle, true)
+    );
     assert_eq!(at_once(journal.step(&rows)), Ok(true));
-    assert_eq!((rows.stored.borrow().size_bytes(), journal.due()), (0, Due::Never));
+    assert_eq!(
+        (rows.stored.borrow().size_bytes(), journal.due()),
+        (0, Due::Never)
+    );
 }
 
 #[test]
 fn a_closed_segment_is_merged_into_large_rows() {
     let (rows, journal) = (Rows::default(), Journal::default());
-    let mut ops: Vec<IoOp> = (0..=80).map(|base| append(log(0), base, 50 << 10)).collect();
+    let mut ops: Vec<IoOp> = (0..=80)
+        .map(|base| append(log(0), base, 50 << 10))
+        .collect();
     if let Some(IoOp::Append { rows, .. }) = ops.last_mut() {
-        rows.extend([0, 80].map(|base| SegmentRow { base: Offset(base), bytes: "row".into() }));
+        rows.extend([0, 80].map(|base| SegmentRow {
+            base: Offset(base),
+            bytes: "row".into(),
+        }));
     }
     assert_eq!(at_once(journal.write(&rows, &Vec::from_iter(&ops))), Ok(()));
     while journal.may_merge() {
         assert_eq!(at_once(journal.merge(&rows)), Ok(()));
     }
     assert_eq!(rows.stored.borrow().chunks(log(0)).len(), 4 + 1);
-    let all = Read { log: log(0), from: Offset(0), bytes_max: usize::MAX };
+    let all = Read {
+        log: log(0),
+        from: Offset(0),
+        bytes_max: usize::MAX,
+    };
     assert_eq!(at_once(journal.read(&rows, &[all])).unwrap()[0].len(), 81);
 }
 
@@ -166,14 +275,32 @@ fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
             } else {
                 bytes[at] ^= 0x80
             }
-            let (rows, chunks) = (rows.clone(), vec![Chunk { base: row.base, bytes: bytes.into() }]);
-            let put =
-                IoOp::Append { log: damaged, chunks, rows: Vec::new(), flush: false, claim: Claim::None };
+            let (rows, chunks) = (
+                rows.clone(),
+                vec![Chunk {
+                    base: row.base,
+                    bytes: bytes.into(),
+                }],
+            );
+            let put = IoOp::Append {
+                log: damaged,
+                chunks,
+                rows: Vec::new(),
+                flush: false,
+                claim: Claim::None,
+            };
             rows.stored.borrow_mut().execute(put);
-            let reads = [0, 1].map(|at| Read { log: log(at), from: Offset(1), bytes_max: 1000 });
+            let reads = [0, 1].map(|at| Read {
+                log: log(at),
+                from: Offset(1),
+                bytes_max: 1000,
+            });
             let found = at_once(Journal::default().read(&rows, &reads)).unwrap();
             assert_eq!(
-                found[1].iter().map(|chunk| chunk.bytes[199]).collect::<Vec<_>>(),
+                found[1]
+                    .iter()
+                    .map(|chunk| chunk.bytes[199])
+                    .collect::<Vec<_>>(),
                 [1, 2],
                 "byte {at}"
             );
@@ -196,12 +323,19 @@ fn opened(rows: &Rows) -> (Journal, Vec<LogId>, Vec<(Offset, usize)>) {
 fn whichever_entry_is_damaged_its_logs_lose_nothing_that_was_moved_or_is_written_later() {
     let (rows, journal) = (Rows::default(), Journal::default());
     // Log 1 begins in the journal. Log 0 goes there, is moved by a large append, and goes there again.
-    let sizes = [(0, 100); 12].into_iter().chain([(1, 100); 5]).chain([(0, 20_000); 3]).chain([(0, 100); 12]);
+    let sizes = [(0, 100); 12]
+        .into_iter()
+        .chain([(1, 100); 5])
+        .chain([(0, 20_000); 3])
+        .chain([(0, 100); 12]);
     let mut ends = [0; 2];
     for (at, size) in sizes {
         let mut op = append(log(at), ends[at as usize], size);
         if let IoOp::Append { chunks, rows, .. } = &mut op {
-            rows.extend((chunks[0].base.0 == 0).then(|| SegmentRow { base: Offset(0), bytes: "row".into() }));
+            rows.extend((chunks[0].base.0 == 0).then(|| SegmentRow {
+                base: Offset(0),
+                bytes: "row".into(),
+            }));
         }
         at_once(journal.write(&rows, &[&op])).unwrap();
         ends[at as usize] += 1;
@@ -210,19 +344,40 @@ fn whichever_entry_is_damaged_its_logs_lose_nothing_that_was_moved_or_is_written
     assert_eq!(entries.len(), 14);
     for entry in entries {
         let rows = rows.clone();
-        rows.stored.borrow_mut().execute(append(ENTRIES, entry.base.0, 9));
+        rows.stored
+            .borrow_mut()
+            .execute(append(ENTRIES, entry.base.0, 9));
         let (journal, logs, damaged) = opened(&rows);
         assert_eq!(damaged, [(entry.base, 9)]);
         let bases = |journal: &Journal, at, from| {
-            let read = Read { log: log(at), from: Offset(from), bytes_max: 1 << 20 };
+            let read = Read {
+                log: log(at),
+                from: Offset(from),
+                bytes_max: 1 << 20,
+            };
             let found = at_once(journal.read(&rows, &[read])).unwrap().remove(0);
             Vec::from_iter(found.iter().map(|chunk| chunk.base.0))
         };
-        assert!(bases(&journal, 0, 0).starts_with(&Vec::from_iter(0..23)), "entry {}", entry.base);
-        assert!(bases(&journal, 0, 13).starts_with(&[13, 14]), "entry {}", entry.base);
-        assert!(bases(&journal, 1, 0).len() >= 4 && logs.contains(&log(1)), "entry {}", entry.base);
+        assert!(
+            bases(&journal, 0, 0).starts_with(&Vec::from_iter(0..23)),
+            "entry {}",
+            entry.base
+        );
+        assert!(
+            bases(&journal, 0, 13).starts_with(&[13, 14]),
+            "entry {}",
+            entry.base
+        );
+        assert!(
+            bases(&journal, 1, 0).len() >= 4 && logs.contains(&log(1)),
+            "entry {}",
+            entry.base
+        );
         let aside = rows.stored.borrow_mut().inventory().meta;
-        assert_eq!(Vec::from_iter(aside.into_values()), [vec![entry.base.0 as u8; 9]]);
+        assert_eq!(
+            Vec::from_iter(aside.into_values()),
+            [vec![entry.base.0 as u8; 9]]
+        );
         assert_eq!(opened(&rows).2, [], "it is reported once");
     }
 }
@@ -233,17 +388,37 @@ fn a_flipped_bit_in_the_head_of_an_entry_or_a_bundle_costs_no_chunk() {
         let (rows, journal) = (Rows::default(), Journal::default());
         puts_of(&rows, &journal, 5, 3);
         while is_moved && at_once(journal.step(&rows)) == Ok(false) {}
-        let reads = Vec::from_iter((0..5).map(|at| Read { log: log(at), from: Offset(0), bytes_max: 1000 }));
+        let reads = Vec::from_iter((0..5).map(|at| Read {
+            log: log(at),
+            from: Offset(0),
+            bytes_max: 1000,
+        }));
         let whole = at_once(journal.read(&rows, &reads));
         let (log, chunk_count) = if is_moved { (log(0), 3) } else { (ENTRIES, 5) };
         let row = rows.stored.borrow().chunks(log).remove(0);
         for bit in 0..8 * (row.bytes.len() - 200 * chunk_count) {
             let mut bytes = row.bytes.to_vec();
             bytes[bit / 8] ^= 1 << (bit % 8);
-            let (rows, chunks) = (rows.clone(), vec![Chunk { base: row.base, bytes: bytes.into() }]);
-            let put = IoOp::Append { log, chunks, rows: Vec::new(), flush: false, claim: Claim::None };
+            let (rows, chunks) = (
+                rows.clone(),
+                vec![Chunk {
+                    base: row.base,
+                    bytes: bytes.into(),
+                }],
+            );
+            let put = IoOp::Append {
+                log,
+                chunks,
+                rows: Vec::new(),
+                flush: false,
+                claim: Claim::None,
+            };
             rows.stored.borrow_mut().execute(put);
-            assert_eq!(at_once(opened(&rows).0.read(&rows, &reads)), whole, "bit {bit}");
+            assert_eq!(
+                at_once(opened(&rows).0.read(&rows, &reads)),
+                whole,
+                "bit {bit}"
+            );
         }
     }
 }
@@ -253,8 +428,14 @@ fn a_missing_entry_is_reported() {
     let (rows, journal) = (Rows::default(), Journal::default());
     puts_of(&rows, &journal, 5, 3);
     let (from, to) = (Offset(1), Offset(2));
-    let gone =
-        IoOp::Rewrite { log: ENTRIES, from, to, chunks: Vec::new(), rows: Vec::new(), gone: Vec::new() };
+    let gone = IoOp::Rewrite {
+        log: ENTRIES,
+        from,
+        to,
+        chunks: Vec::new(),
+        rows: Vec::new(),
+        gone: Vec::new(),
+    };
     rows.stored.borrow_mut().execute(gone);
     assert_eq!(opened(&rows).2, [(from, 0)]);
 }
@@ -266,9 +447,20 @@ fn a_row_of_several_entries_that_has_lost_its_end_is_reported() {
     let entries = rows.stored.borrow().chunks(ENTRIES);
     let whole = tabmq_storage::bundle(&entries);
     for size in 0..whole.bytes.len() - entries[2].bytes.len() {
-        let (cut, chunks) =
-            (Rows::default(), vec![Chunk { base: whole.base, bytes: whole.bytes.slice(..size) }]);
-        let put = IoOp::Append { log: ENTRIES, chunks, rows: Vec::new(), flush: false, claim: Claim::None };
+        let (cut, chunks) = (
+            Rows::default(),
+            vec![Chunk {
+                base: whole.base,
+                bytes: whole.bytes.slice(..size),
+            }],
+        );
+        let put = IoOp::Append {
+            log: ENTRIES,
+            chunks,
+            rows: Vec::new(),
+            flush: false,
+            claim: Claim::None,
+        };
         cut.stored.borrow_mut().execute(put);
         assert_ne!(opened(&cut).2, [], "{size} bytes");
     }
@@ -286,8 +478,13 @@ fn the_checkpoints_of_busy_logs_stay_in_the_journal_until_it_is_idle() {
     for (base, expected) in [(0, (10 + 10, Due::Never)), (1, (10 + 1, Due::WhenIdle))] {
         let mut ops = Vec::from_iter((0..10).map(|at| append(log(at), base, 200)));
         for op in &mut ops {
-            let IoOp::Append { rows, .. } = op else { unreachable!() };
-            rows.push(SegmentRow { base: Offset(0), bytes: format!("row {base}").into() });
+            let IoOp::Append { rows, .. } = op else {
+                unreachable!()
+            };
+            rows.push(SegmentRow {
+                base: Offset(0),
+                bytes: format!("row {base}").into(),
+            });
         }
         assert_eq!(at_once(journal.write(&rows, &Vec::from_iter(&ops))), Ok(()));
         assert_eq!(puts_of_round(), expected);
@@ -314,7 +511,18 @@ fn a_small_append_beside_a_read_is_an_entry() {
     let busy = Busy(Rows::default(), Journal::default());
     let Busy(rows, journal) = &busy;
     puts_of(rows, journal, 2, 1);
-    at_once(journal.read(&busy, &[Read { log: log(1), from: Offset(0), bytes_max: 1000 }])).unwrap();
+    at_once(journal.read(
+        &busy,
+        &[Read {
+            log: log(1),
+            from: Offset(0),
+            bytes_max: 1000,
+        }],
+    ))
+    .unwrap();
     at_once(journal.write(rows, &[&append(log(1), 1, 200)])).unwrap();
-    assert_eq!([log(0), ENTRIES, log(1)].map(|log| rows.stored.borrow().chunks(log).len()), [1, 1, 2]);
+    assert_eq!(
+        [log(0), ENTRIES, log(1)].map(|log| rows.stored.borrow().chunks(log).len()),
+        [1, 1, 2]
+    );
 }

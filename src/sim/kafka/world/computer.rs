@@ -29,7 +29,9 @@ impl HasWallClock for World {
                 node.clock.set_origin(node.clock.origin_ms() + by_ms);
             }
             let skew = self.wall_clock.skew(self.now, node.clock.origin_ms());
-            node.broker.iter_mut().for_each(|broker| broker.set_skew(skew));
+            node.broker
+                .iter_mut()
+                .for_each(|broker| broker.set_skew(skew));
         }
     }
 }
@@ -38,17 +40,27 @@ impl World {
     /// The date for a broker, whose own clock a fault may have stopped or moved.
     pub(crate) fn date_of(&self, id: BrokerId) -> Option<Instant> {
         let clock = &self.nodes.get(&id)?.clock;
-        Some(self.wall_clock.date(shifted(clock.read(self.now), -clock.origin_ms())))
+        Some(
+            self.wall_clock
+                .date(shifted(clock.read(self.now), -clock.origin_ms())),
+        )
     }
 
     /// When a broker has last started.
     pub(crate) fn last_start(&self) -> Instant {
-        self.nodes.values().map(|node| node.started_at).max().unwrap_or_default()
+        self.nodes
+            .values()
+            .map(|node| node.started_at)
+            .max()
+            .unwrap_or_default()
     }
 
     /// Lets no storage operation that a broker submits from now on complete within `time`.
     pub(crate) fn stall_storage(&mut self, id: BrokerId, time: Duration) {
-        let end = self.stream_ends.entry(Stream::Storage(id).number()).or_default();
+        let end = self
+            .stream_ends
+            .entry(Stream::Storage(id).number())
+            .or_default();
         *end = (*end).max(self.now + time);
     }
 

@@ -11,7 +11,9 @@ use crate::happening::{Happening, digest};
 impl World {
     /// Executes an operation that is due, and those of the same broker that follow it at once.
     pub(super) fn execute(&mut self, id: BrokerId, io: IoId, op: IoOp) {
-        let Some(node) = self.nodes.get_mut(&id) else { return };
+        let Some(node) = self.nodes.get_mut(&id) else {
+            return;
+        };
         // A watcher learns the cause of each output, and a paused broker's host holds single inputs.
         let groups = self.tap.0.is_none() && node.paused_at.is_none() && node.held.is_empty();
         let own = (id, node.incarnation);
@@ -28,7 +30,9 @@ impl World {
             if let Some(rng) = node.io_completed() {
                 return self.crash_midway(id, rng);
             }
-            let Some((at, next)) = self.queue.pop_if(self.now, joins) else { break };
+            let Some((at, next)) = self.queue.pop_if(self.now, joins) else {
+                break;
+            };
             self.digest = digest(self.digest, at, &next);
             if let Happening::Io { io, op, .. } = next {
                 results.push((io, node.storage.execute(op)));

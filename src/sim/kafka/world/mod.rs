@@ -41,7 +41,10 @@ pub struct Latencies {
 
 impl Default for Latencies {
     fn default() -> Self {
-        Self { network_max: Duration::from_millis(2), storage_max: Duration::from_millis(3) }
+        Self {
+            network_max: Duration::from_millis(2),
+            storage_max: Duration::from_millis(3),
+        }
     }
 }
 
@@ -256,7 +259,9 @@ impl World {
     pub fn start(&mut self, id: BrokerId) {
         let seed = self.rng.next_u64();
         let now = self.now;
-        let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_none()) else { return };
+        let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_none()) else {
+            return;
+        };
         node.start(seed, now, self.wall_clock.ahead_ms());
         self.touch(id);
         self.drain(id);
@@ -281,30 +286,43 @@ impl World {
 
     /// Crashes a broker. Writes that are not committed to its storage are lost, and its connections close.
     pub fn crash(&mut self, id: BrokerId) {
-        let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) else { return };
+        let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) else {
+            return;
+        };
         node.end();
         let others: Vec<BrokerId> = self.running().collect();
         for other in others {
             self.close_link(other, id);
         }
-        let lost: Vec<ClientConn> =
-            self.lines.iter().filter(|(_, line)| line.broker == id).map(|(conn, _)| *conn).collect();
+        let lost: Vec<ClientConn> = self
+            .lines
+            .iter()
+            .filter(|(_, line)| line.broker == id)
+            .map(|(conn, _)| *conn)
+            .collect();
         for conn in lost {
             self.lines.remove(&conn);
-            self.deliver(Stream::Client { conn, up: false }, Happening::ToClient(ToClient::Closed(conn)));
+            self.deliver(
+                Stream::Client { conn, up: false },
+                Happening::ToClient(ToClient::Closed(conn)),
+            );
         }
     }
 
     /// Crashes a broker in the middle of its storage operations. `rng` decides which of them are committed, and whether
     /// one is torn.
     pub fn crash_midway(&mut self, id: BrokerId, mut rng: Rng) {
-        let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) else { return };
+        let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) else {
+            return;
+        };
         let incarnation = node.incarnation;
         let theirs = |happening: &Happening| matches!(happening, Happening::Io { id: of, incarnation: life, .. } if *of == id && *life == incarnation);
         let pending = self.queue.take_all(theirs);
         let done = rng.below(pending.len() as u64 + 1) as usize;
         for (at, happening) in pending.into_iter().enumerate() {
-            let Happening::Io { op, .. } = happening else { continue };
+            let Happening::Io { op, .. } = happening else {
+                continue;
+            };
             if at < done {
                 node.storage.execute(op);
             } else if at == done && rng.below(2) == 0 {
@@ -317,7 +335,10 @@ impl World {
     /// Like `crash_midway`, after this many more storage operations have completed.
     pub fn crash_after_ios(&mut self, id: BrokerId, ios: u64, seed: u64) {
         if let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) {
-            node.crash = Some(ArmedCrash { ios_left: ios.max(1), seed });
+            node.crash = Some(ArmedCrash {
+                ios_left: ios.max(1),
+                seed,
+            });
         }
     }
 
@@ -330,7 +351,11 @@ impl World {
 
     /// Crashes a broker because its machine loses power. Committed operations that were not flushed may be lost, too.
     pub fn lose_power(&mut self, id: BrokerId, mut rng: Rng) {
-        if self.nodes.get(&id).is_some_and(|node| node.broker.is_some()) {
+        if self
+            .nodes
+            .get(&id)
+            .is_some_and(|node| node.broker.is_some())
+        {
             self.crash(id);
             if let Some(node) = self.nodes.get_mut(&id) {
                 node.storage.lose_power(&mut rng);
@@ -369,7 +394,13 @@ impl World {
 
     /// Resumes a paused broker. It receives the inputs from the time of the pause, step by step.
     pub fn resume(&mut self, id: BrokerId) {
-        let Some(node) = self.nodes.get_mut(&id).filter(|node| node.paused_at.is_some()) else { return };
+        let Some(node) = self
+            .nodes
+            .get_mut(&id)
+            .filter(|node| node.paused_at.is_some())
+        else {
+            return;
+        };
         node.paused_at = None;
         node.held.push_back(Input::Tick);
         self.resuming.push_back(id);
@@ -378,8 +409,10 @@ impl World {
     /// Passes the next held input to a resumed broker. Returns false if there is none.
     fn give_held(&mut self) -> bool {
         while let Some(id) = self.resuming.front().copied() {
-            let node =
-                self.nodes.get_mut(&id).filter(|node| node.broker.is_some() && node.paused_at.is_none());
+            let node = self
+                .nodes
+                .get_mut(&id)
+                .filter(|node| node.broker.is_some() && node.paused_at.is_none());
             if let Some(input) = node.and_then(|node| node.held.pop_front()) {
                 self.steps += 1;
                 self.tap.report(|| Tapped::Resumed(id));
@@ -487,11 +520,17 @@ impl World {
     }
 
     fn close_lines(&mut self, id: BrokerId, which: impl Fn(&Line) -> bool) {
-        let lines = self.lines.iter().filter(|(_, line)| line.broker == id && which(line));
+        let lines = self
+            .lines
+            .iter()
+            .filter(|(_, line)| line.broker == id && which(line));
         let lines: Vec<ClientConn> = lines.map(|(conn, _)| *conn).collect();
         for conn in lines {
             self.lines.remove(&conn);
-            self.deliver(Stream::Client { conn, up: false }, Happening::ToClient(ToClient::Closed(conn)));
+            self.deliver(
+                Stream::Client { conn, up: false },
+                Happening::ToClient(ToClient::Closed(conn)),
+            );
             self.give(id, Input::Closed(Conn::Client(conn.0)));
         }
     }
@@ -500,31 +539,76 @@ impl World {
     pub fn connect(&mut self, broker: BrokerId) -> ClientConn {
         self.next_line += 1;
         let conn = ClientConn(self.next_line);
-        let up = self.nodes.get(&broker).filter(|node| node.broker.is_some()).map(|node| node.incarnation);
+        let up = self
+            .nodes
+            .get(&broker)
+            .filter(|node| node.broker.is_some())
+            .map(|node| node.incarnation);
         let outcome = match up {
             Some(incarnation) if self.hidden.contains(&broker) => {
-                self.lines.insert(conn, Line { broker, incarnation, broken: true, taken: 0 });
+                self.lines.insert(
+                    conn,
+                    Line {
+                        broker,
+                        incarnation,
+                        broken: true,
+                        taken: 0,
+                    },
+                );
                 return conn;
             }
             Some(incarnation) => {
-                self.lines.insert(conn, Line { broker, incarnation, broken: false, taken: 0 });
-                let input = Input::Opened { conn: Conn::Client(conn.0), host: CLIENT_HOST.to_owned() };
+                self.lines.insert(
+                    conn,
+                    Line {
+                        broker,
+                        incarnation,
+                        broken: false,
+                        taken: 0,
+                    },
+                );
+                let input = Input::Opened {
+                    conn: Conn::Client(conn.0),
+                    host: CLIENT_HOST.to_owned(),
+                };
                 let stream = Stream::Client { conn, up: true };
-                self.deliver(stream, Happening::ToBroker { id: broker, incarnation, link: None, input });
+                self.deliver(
+                    stream,
+                    Happening::ToBroker {
+                        id: broker,
+                        incarnation,
+                        link: None,
+                        input,
+                    },
+                );
                 ToClient::Opened(conn)
             }
             None => ToClient::Closed(conn),
         };
-        self.deliver(Stream::Client { conn, up: false }, Happening::ToClient(outcome));
+        self.deliver(
+            Stream::Client { conn, up: false },
+            Happening::ToClient(outcome),
+        );
         conn
     }
 
     /// Sends a client's bytes.
     pub fn send(&mut self, conn: ClientConn, bytes: Bytes) {
-        let arrives = self.up(conn, Input::Frame { from: Conn::Client(conn.0), bytes: bytes.clone() });
+        let arrives = self.up(
+            conn,
+            Input::Frame {
+                from: Conn::Client(conn.0),
+                bytes: bytes.clone(),
+            },
+        );
         if let Some(line) = self.lines.get(&conn) {
             let wire = Wire::Client(conn, line.broker);
-            self.tap.report(|| Tapped::Sent { wire, is_request: true, bytes, arrives });
+            self.tap.report(|| Tapped::Sent {
+                wire,
+                is_request: true,
+                bytes,
+                arrives,
+            });
         }
     }
 
@@ -536,11 +620,19 @@ impl World {
 
     /// Counts the bytes that a client has received, and confirms them to the broker from time to time.
     fn took(&mut self, conn: ClientConn, bytes: usize) {
-        let Some(line) = self.lines.get_mut(&conn) else { return };
+        let Some(line) = self.lines.get_mut(&conn) else {
+            return;
+        };
         line.taken += bytes;
         if line.taken >= SEND_BUFFER_BYTES / 2 {
             let bytes = std::mem::take(&mut line.taken);
-            self.up(conn, Input::Taken { by: Conn::Client(conn.0), bytes });
+            self.up(
+                conn,
+                Input::Taken {
+                    by: Conn::Client(conn.0),
+                    bytes,
+                },
+            );
         }
     }
 
@@ -550,8 +642,12 @@ impl World {
         if line.broken {
             return None;
         }
-        let happening =
-            Happening::ToBroker { id: line.broker, incarnation: line.incarnation, link: None, input };
+        let happening = Happening::ToBroker {
+            id: line.broker,
+            incarnation: line.incarnation,
+            link: None,
+            input,
+        };
         Some(self.deliver(Stream::Client { conn, up: true }, happening))
     }
 
@@ -574,7 +670,12 @@ impl World {
         self.digest = digest(self.digest, at, &happening);
         let ticket = self.queue.last_popped();
         match happening {
-            Happening::ToBroker { id, incarnation, link, input } if self.is_current(id, incarnation) => {
+            Happening::ToBroker {
+                id,
+                incarnation,
+                link,
+                input,
+            } if self.is_current(id, incarnation) => {
                 if link.is_none_or(|(peer, life)| self.life_of(id, peer) == Some(life)) {
                     self.tap.report(|| Tapped::Arrived(ticket));
                     self.give(id, input);
@@ -582,7 +683,12 @@ impl World {
                     self.tap.report(|| Tapped::Dropped(ticket));
                 }
             }
-            Happening::Io { id, incarnation, io, op } if self.is_current(id, incarnation) => {
+            Happening::Io {
+                id,
+                incarnation,
+                io,
+                op,
+            } if self.is_current(id, incarnation) => {
                 self.tap.report(|| Tapped::Arrived(ticket));
                 self.execute(id, io, op);
             }
@@ -610,13 +716,26 @@ impl World {
     }
 
     /// Steps until `condition` holds. Panics with the last events if that takes longer than `limit` of virtual time.
-    pub fn run_until(&mut self, limit: Duration, what: &str, mut condition: impl FnMut(&World) -> bool) {
+    pub fn run_until(
+        &mut self,
+        limit: Duration,
+        what: &str,
+        mut condition: impl FnMut(&World) -> bool,
+    ) {
         let until = self.now + limit;
         while !condition(self) {
             if !self.step(until) {
-                let tail: Vec<String> =
-                    self.events.iter().rev().take(30).map(|event| format!("{event:?}")).collect();
-                panic!("not within {limit:?}: {what}\nlast events, newest first:\n{}", tail.join("\n"));
+                let tail: Vec<String> = self
+                    .events
+                    .iter()
+                    .rev()
+                    .take(30)
+                    .map(|event| format!("{event:?}"))
+                    .collect();
+                panic!(
+                    "not within {limit:?}: {what}\nlast events, newest first:\n{}",
+                    tail.join("\n")
+                );
             }
         }
     }
@@ -628,16 +747,24 @@ impl World {
     }
 
     fn running(&self) -> impl Iterator<Item = BrokerId> {
-        self.nodes.iter().filter(|(_, node)| node.broker.is_some()).map(|(id, _)| *id)
+        self.nodes
+            .iter()
+            .filter(|(_, node)| node.broker.is_some())
+            .map(|(id, _)| *id)
     }
 
     fn is_current(&self, id: BrokerId, incarnation: u64) -> bool {
-        self.nodes.get(&id).is_some_and(|node| node.broker.is_some() && node.incarnation == incarnation)
+        self.nodes
+            .get(&id)
+            .is_some_and(|node| node.broker.is_some() && node.incarnation == incarnation)
     }
 
     /// The number of the link's current opening; `None` while it is closed.
     fn life_of(&self, a: BrokerId, b: BrokerId) -> Option<u64> {
-        self.links.get(&(a.min(b), a.max(b))).filter(|link| link.open).map(|link| link.life)
+        self.links
+            .get(&(a.min(b), a.max(b)))
+            .filter(|link| link.open)
+            .map(|link| link.life)
     }
 
     fn open_link(&mut self, a: BrokerId, b: BrokerId) {
@@ -652,8 +779,18 @@ impl World {
         for (end, other) in [(a, b), (b, a)] {
             for lane in Lane::ALL {
                 for outbound in [false, true] {
-                    let conn = Conn::Peer { broker: other, lane, outbound };
-                    self.give(end, Input::Opened { conn, host: String::new() });
+                    let conn = Conn::Peer {
+                        broker: other,
+                        lane,
+                        outbound,
+                    };
+                    self.give(
+                        end,
+                        Input::Opened {
+                            conn,
+                            host: String::new(),
+                        },
+                    );
                 }
             }
         }
@@ -661,16 +798,28 @@ impl World {
 
     /// Closes one end of a link.
     fn close_link(&mut self, end: BrokerId, gone: BrokerId) {
-        self.links.entry((end.min(gone), end.max(gone))).or_default().open = false;
+        self.links
+            .entry((end.min(gone), end.max(gone)))
+            .or_default()
+            .open = false;
         for lane in Lane::ALL {
             for outbound in [false, true] {
-                self.give(end, Input::Closed(Conn::Peer { broker: gone, lane, outbound }));
+                self.give(
+                    end,
+                    Input::Closed(Conn::Peer {
+                        broker: gone,
+                        lane,
+                        outbound,
+                    }),
+                );
             }
         }
     }
 
     fn give(&mut self, id: BrokerId, input: Input) {
-        let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) else { return };
+        let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) else {
+            return;
+        };
         if node.paused_at.is_some() || !node.held.is_empty() {
             // A held tick would be useless: the broker gets one when it is resumed.
             if input != Input::Tick {
@@ -686,8 +835,12 @@ impl World {
     }
 
     fn turn(&mut self, id: BrokerId, handle: impl FnOnce(&mut Broker, Instant)) {
-        let Some(node) = self.nodes.get_mut(&id) else { return };
-        let Some(broker) = node.broker.as_mut() else { return };
+        let Some(node) = self.nodes.get_mut(&id) else {
+            return;
+        };
+        let Some(broker) = node.broker.as_mut() else {
+            return;
+        };
         let now = node.clock.read(self.now);
         let full = node.storage.look_for_room();
         if std::mem::replace(&mut node.told_full, full) != full {
@@ -712,25 +865,51 @@ impl World {
 
     fn drain(&mut self, id: BrokerId) {
         loop {
-            let Some(node) = self.nodes.get_mut(&id) else { return };
+            let Some(node) = self.nodes.get_mut(&id) else {
+                return;
+            };
             let incarnation = node.incarnation;
-            let Some(broker) = node.broker.as_mut() else { return };
+            let Some(broker) = node.broker.as_mut() else {
+                return;
+            };
             match broker.poll_output() {
-                Output::Send { to: Conn::Client(number), bytes } => {
+                Output::Send {
+                    to: Conn::Client(number),
+                    bytes,
+                } => {
                     let conn = ClientConn(number);
                     let hidden = self.hidden.contains(&id);
-                    let Some(line) = self.lines.get_mut(&conn) else { continue };
+                    let Some(line) = self.lines.get_mut(&conn) else {
+                        continue;
+                    };
                     line.broken |= hidden;
                     let what = Happening::ToClient(ToClient::Bytes(conn, bytes.clone()));
-                    let arrives =
-                        (!line.broken).then(|| self.deliver(Stream::Client { conn, up: false }, what));
+                    let arrives = (!line.broken)
+                        .then(|| self.deliver(Stream::Client { conn, up: false }, what));
                     let wire = Wire::Client(conn, id);
-                    self.tap.report(|| Tapped::Sent { wire, is_request: false, bytes, arrives });
+                    self.tap.report(|| Tapped::Sent {
+                        wire,
+                        is_request: false,
+                        bytes,
+                        arrives,
+                    });
                 }
-                Output::Send { to: Conn::Peer { broker: to, lane, outbound }, bytes } => {
+                Output::Send {
+                    to:
+                        Conn::Peer {
+                            broker: to,
+                            lane,
+                            outbound,
+                        },
+                    bytes,
+                } => {
                     // A resumed broker that still works through held inputs may not have seen yet that this connection
                     // closed.
-                    let ended = node.held.contains(&Input::Closed(Conn::Peer { broker: to, lane, outbound }));
+                    let ended = node.held.contains(&Input::Closed(Conn::Peer {
+                        broker: to,
+                        lane,
+                        outbound,
+                    }));
                     if !ended {
                         self.send_to_peer(id, to, lane, outbound, bytes);
                     }
@@ -742,8 +921,17 @@ impl World {
                 }
                 Output::Close(conn @ Conn::Peer { .. }) => panic!("{id} closed {conn:?}"),
                 Output::Submit { io, op } => {
-                    self.tap.report(|| Tapped::Submitted(self.queue.next_number(), id, op.clone()));
-                    self.deliver(Stream::Storage(id), Happening::Io { id, incarnation, io, op });
+                    self.tap
+                        .report(|| Tapped::Submitted(self.queue.next_number(), id, op.clone()));
+                    self.deliver(
+                        Stream::Storage(id),
+                        Happening::Io {
+                            id,
+                            incarnation,
+                            io,
+                            op,
+                        },
+                    );
                 }
                 Output::Event(ClusterEvent::ReadyToStop) => {
                     self.emit(id, ClusterEvent::ReadyToStop);
@@ -777,25 +965,63 @@ impl World {
         }
     }
 
-    fn send_to_peer(&mut self, from: BrokerId, to: BrokerId, lane: Lane, is_request: bool, bytes: Bytes) {
-        let Some(life) = self.life_of(from, to) else { return };
-        let impaired = self.impairments.get(&(from, to)).copied().unwrap_or_default();
+    fn send_to_peer(
+        &mut self,
+        from: BrokerId,
+        to: BrokerId,
+        lane: Lane,
+        is_request: bool,
+        bytes: Bytes,
+    ) {
+        let Some(life) = self.life_of(from, to) else {
+            return;
+        };
+        let impaired = self
+            .impairments
+            .get(&(from, to))
+            .copied()
+            .unwrap_or_default();
         let lost = self.cuts.contains(&(from, to))
             || self.splits.contains(&(from, to))
             || (impaired.loses_replication && lane == Lane::ReplicaFetch)
             || (impaired.loss_permille > 0 && self.rng.below(1000) < impaired.loss_permille);
-        let conn = Conn::Peer { broker: from, lane, outbound: !is_request };
-        let input = Input::Frame { from: conn, bytes: bytes.clone() };
+        let conn = Conn::Peer {
+            broker: from,
+            lane,
+            outbound: !is_request,
+        };
+        let input = Input::Frame {
+            from: conn,
+            bytes: bytes.clone(),
+        };
         let what = Happening::ToBroker {
             id: to,
             incarnation: self.incarnation(to),
             link: Some((from, life)),
             input,
         };
-        let arrives =
-            (!lost).then(|| self.deliver(Stream::Peer { from, to, lane, request: is_request }, what));
-        let wire = if is_request { Wire::Peer(from, to, lane) } else { Wire::Peer(to, from, lane) };
-        self.tap.report(|| Tapped::Sent { wire, is_request, bytes, arrives });
+        let arrives = (!lost).then(|| {
+            self.deliver(
+                Stream::Peer {
+                    from,
+                    to,
+                    lane,
+                    request: is_request,
+                },
+                what,
+            )
+        });
+        let wire = if is_request {
+            Wire::Peer(from, to, lane)
+        } else {
+            Wire::Peer(to, from, lane)
+        };
+        self.tap.report(|| Tapped::Sent {
+            wire,
+            is_request,
+            bytes,
+            arrives,
+        });
     }
 
     /// Schedules an event after a random delay, in order within its stream.
@@ -803,10 +1029,17 @@ impl World {
         let mut min = self.latency_min;
         let max = match stream {
             Stream::Storage(id) => {
-                self.latencies.storage_max + self.nodes.get(&id).map_or(Duration::ZERO, |n| n.storage_slower)
+                self.latencies.storage_max
+                    + self
+                        .nodes
+                        .get(&id)
+                        .map_or(Duration::ZERO, |n| n.storage_slower)
             }
             Stream::Peer { from, to, .. } => {
-                min += self.impairments.get(&(from, to)).map_or(Duration::ZERO, |impaired| impaired.delay);
+                min += self
+                    .impairments
+                    .get(&(from, to))
+                    .map_or(Duration::ZERO, |impaired| impaired.delay);
                 let link = self.links.get(&(from.min(to), from.max(to)));
                 self.latencies.network_max + link.map_or(Duration::ZERO, |link| link.slower)
             }

@@ -12,20 +12,29 @@ impl World {
     pub(super) fn agree_on_sleep(&mut self) {
         let is_idle = |node: &Node| {
             let now = node.clock.read(self.now);
-            node.paused_at.is_none() && node.broker.as_ref().is_some_and(|broker| broker.is_idle(now))
+            node.paused_at.is_none()
+                && node
+                    .broker
+                    .as_ref()
+                    .is_some_and(|broker| broker.is_idle(now))
         };
         let has_fault = !self.cuts.is_empty() || !self.splits.is_empty();
         let sleeps = !has_fault && self.nodes.values().all(is_idle);
         for id in self.ids() {
             if let Some(node) = self.nodes.get_mut(&id)
-                && let Some(broker) = node.broker.as_mut().filter(|broker| broker.is_asleep() != sleeps)
+                && let Some(broker) = node
+                    .broker
+                    .as_mut()
+                    .filter(|broker| broker.is_asleep() != sleeps)
             {
                 broker.set_asleep(node.clock.read(self.now), sleeps);
                 self.drain(id);
             }
         }
         for node in self.nodes.values_mut().filter(|_| has_fault) {
-            node.broker.iter_mut().for_each(|broker| broker.wake(node.clock.read(self.now)));
+            node.broker
+                .iter_mut()
+                .for_each(|broker| broker.wake(node.clock.read(self.now)));
         }
     }
 }

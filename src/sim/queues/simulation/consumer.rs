@@ -40,8 +40,14 @@ impl Consumer {
 
     /// Settles some of what it holds. Returns false if it has sent nothing.
     fn settle(&mut self, link: &mut Link, context: &mut Context<'_>) -> bool {
-        let Context { rng, judge, phase, .. } = context;
-        let Some(reader) = self.reader.as_mut().filter(|reader| !reader.held.is_empty()) else {
+        let Context {
+            rng, judge, phase, ..
+        } = context;
+        let Some(reader) = self
+            .reader
+            .as_mut()
+            .filter(|reader| !reader.held.is_empty())
+        else {
             return false;
         };
         let is_draining = *phase == Phase::Drain;
@@ -49,8 +55,11 @@ impl Consumer {
         for _ in 0..=rng.below(3) {
             let tags: Vec<u64> = reader.held.keys().copied().collect();
             let Some(&last) = tags.last() else { break };
-            let (delivery_tag, multiple) =
-                if is_draining { (last, true) } else { (pick(rng, &tags), one_in(rng, 3)) };
+            let (delivery_tag, multiple) = if is_draining {
+                (last, true)
+            } else {
+                (pick(rng, &tags), one_in(rng, 3))
+            };
             let outcome = match rng.below(8) {
                 0 if !only_acks => Outcome::Requeue,
                 1 if !only_acks => Outcome::Reject,
@@ -58,13 +67,27 @@ impl Consumer {
             };
             let requeue = outcome == Outcome::Requeue;
             let method = match outcome {
-                Outcome::Ack => Method::BasicAck { delivery_tag, multiple },
-                _ if multiple => Method::BasicNack { delivery_tag, multiple, requeue },
-                _ => Method::BasicReject { delivery_tag, requeue },
+                Outcome::Ack => Method::BasicAck {
+                    delivery_tag,
+                    multiple,
+                },
+                _ if multiple => Method::BasicNack {
+                    delivery_tag,
+                    multiple,
+                    requeue,
+                },
+                _ => Method::BasicReject {
+                    delivery_tag,
+                    requeue,
+                },
             };
             link.client.send(CHANNEL, &method);
             let range = if multiple { 0 } else { delivery_tag }..=delivery_tag;
-            for (_, number) in reader.held.extract_if(range, |_, _| true).collect::<Vec<_>>() {
+            for (_, number) in reader
+                .held
+                .extract_if(range, |_, _| true)
+                .collect::<Vec<_>>()
+            {
                 judge.settle(reader, number, outcome);
                 self.settled.retain(|(other, _)| *other != number);
                 self.settled.push((number, outcome));
@@ -80,7 +103,13 @@ impl Role for Consumer {
     }
 
     fn begin(&mut self, link: &mut Link, context: &mut Context<'_>) {
-        let Context { rng, judge, host, phase, .. } = context;
+        let Context {
+            rng,
+            judge,
+            host,
+            phase,
+            ..
+        } = context;
         let queue = &judge.ledger.layout.queues[self.queue];
         let (is_stream, is_working) = (queue.kind == Kind::Stream, *phase == Phase::Work);
         let no_ack = is_working && queue.allows_no_ack && one_in(rng, 2);
@@ -94,8 +123,15 @@ impl Role for Consumer {
             link.call(&Method::TxSelect);
         }
         if !self.uses_gets {
-            let offset = if one_in(rng, 4) { Value::text("first") } else { Value::I64(judge.stream_end()) };
-            let arguments: Table = is_stream.then_some(("x-stream-offset", offset)).into_iter().collect();
+            let offset = if one_in(rng, 4) {
+                Value::text("first")
+            } else {
+                Value::I64(judge.stream_end())
+            };
+            let arguments: Table = is_stream
+                .then_some(("x-stream-offset", offset))
+                .into_iter()
+                .collect();
             link.call(&methods::qos(prefetch));
             link.call(&methods::consume(&queue.name, no_ack, arguments));
         }
@@ -113,16 +149,25 @@ impl Role for Consumer {
     }
 
     fn hear(&mut self, link: &mut Link, received: Received, context: &mut Context<'_>) {
-        let Some(reader) = &mut self.reader else { return };
+        let Some(reader) = &mut self.reader else {
+            return;
+        };
         match received.method {
             Method::BasicDeliver { .. } | Method::BasicGetOk { .. } => {
-                if let Some(Delivered { tag, redelivered, message }) = Delivered::of(received) {
+                if let Some(Delivered {
+                    tag,
+                    redelivered,
+                    message,
+                }) = Delivered::of(received)
+                {
                     context.judge.deliver(reader, tag, redelivered, &message);
                 }
             }
             Method::TxCommitOk | Method::BasicQosOk if !self.settled.is_empty() => {
                 let is_stored = received.method == Method::TxCommitOk;
-                context.judge.handled(reader, &std::mem::take(&mut self.settled), is_stored);
+                context
+                    .judge
+                    .handled(reader, &std::mem::take(&mut self.settled), is_stored);
             }
             Method::ChannelCloseOk => {
                 self.end(context.judge);
@@ -144,7 +189,10 @@ impl Role for Consumer {
             }
         } else if self.uses_gets && !one_in(context.rng, 3) {
             let no_ack = self.reader.as_ref().is_some_and(|reader| reader.no_ack);
-            link.call(&methods::get(&context.judge.ledger.layout.queues[self.queue].name, no_ack));
+            link.call(&methods::get(
+                &context.judge.ledger.layout.queues[self.queue].name,
+                no_ack,
+            ));
         } else if self.settle(link, context) {
             if self.uses_transactions {
                 link.call(&Method::TxCommit);
@@ -153,7 +201,11 @@ impl Role for Consumer {
                 link.call(&methods::qos(1));
             }
         }
-        1 + context.rng.below(if context.phase == Phase::Drain { 20 } else { self.pause_max_ms })
+        1 + context.rng.below(if context.phase == Phase::Drain {
+            20
+        } else {
+            self.pause_max_ms
+        })
     }
 
     fn end(&mut self, judge: &mut Judge) {
@@ -162,13 +214,19 @@ impl Role for Consumer {
             judge.release(&mut reader);
             if reader.no_ack {
                 // The server goes on sending to a silent client until it misses the heartbeats.
-                judge.ledger.spilled_at.insert(self.queue, judge.ledger.now + SILENCE_MAX);
+                judge
+                    .ledger
+                    .spilled_at
+                    .insert(self.queue, judge.ledger.now + SILENCE_MAX);
             }
         }
     }
 
     fn waits_for(&self, phase: Phase) -> Option<&'static str> {
-        let is_idle = self.reader.as_ref().is_some_and(|reader| reader.held.is_empty());
+        let is_idle = self
+            .reader
+            .as_ref()
+            .is_some_and(|reader| reader.held.is_empty());
         (phase == Phase::Drain && !is_idle).then_some("a consumer is not idle")
     }
 }

@@ -30,7 +30,13 @@ impl Role for Declarer {
 
     fn begin(&mut self, link: &mut Link, context: &mut Context<'_>) {
         if context.phase == Phase::Setup {
-            context.judge.ledger.layout.durable_declarations().iter().for_each(|method| link.call(method));
+            context
+                .judge
+                .ledger
+                .layout
+                .durable_declarations()
+                .iter()
+                .for_each(|method| link.call(method));
             self.has_declared = true;
         } else if self.exists.is_some() {
             // The reply may be a close, and then nothing else may be under way.
@@ -43,7 +49,9 @@ impl Role for Declarer {
         let has_fenced = !context.judge.ledger.loaded_blocked.contains(&link.server);
         match received.method {
             Method::QueueDeclareOk { queue, .. } if queue == SPARE => {
-                context.judge.note(definitions_kept::checked(SPARE, expected, true));
+                context
+                    .judge
+                    .note(definitions_kept::checked(SPARE, expected, true));
                 self.exists = Some(true);
                 self.may_change_late &= !has_fenced;
             }
@@ -51,8 +59,12 @@ impl Role for Declarer {
                 self.exists = Some(false);
                 self.may_change_late &= !has_fenced;
             }
-            Method::ChannelClose { reply_code: 404, .. } => {
-                context.judge.note(definitions_kept::checked(SPARE, expected, false));
+            Method::ChannelClose {
+                reply_code: 404, ..
+            } => {
+                context
+                    .judge
+                    .note(definitions_kept::checked(SPARE, expected, false));
                 self.exists = None;
                 link.call(&Method::ChannelOpen);
             }

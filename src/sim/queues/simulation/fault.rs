@@ -51,13 +51,26 @@ impl QueueFault {
     /// This fault as faults of brokers; none if it is not of that kind.
     pub(super) fn of_brokers(&self, leader: BrokerId, brokers: &[BrokerId]) -> Vec<Fault> {
         let kinds = match self.kind {
-            Kind::CrashLeader { seed } => vec![FaultKind::Crash { broker: leader, seed }],
+            Kind::CrashLeader { seed } => vec![FaultKind::Crash {
+                broker: leader,
+                seed,
+            }],
             Kind::IsolateLeader => vec![FaultKind::Isolate { broker: leader }],
             Kind::HideLeader => vec![FaultKind::HideFromClients { broker: leader }],
-            Kind::FullDisks => brokers.iter().map(|&broker| FaultKind::FullDisk { broker }).collect(),
+            Kind::FullDisks => brokers
+                .iter()
+                .map(|&broker| FaultKind::FullDisk { broker })
+                .collect(),
             _ => Vec::new(),
         };
-        kinds.into_iter().map(|kind| Fault { at_ms: self.at_ms, for_ms: self.for_ms, kind }).collect()
+        kinds
+            .into_iter()
+            .map(|kind| Fault {
+                at_ms: self.at_ms,
+                for_ms: self.for_ms,
+                kind,
+            })
+            .collect()
     }
 }
 
@@ -68,7 +81,9 @@ impl fmt::Display for QueueFault {
             Kind::ShutDown => "the queue server is shut down",
             Kind::Pause => "the queue server is paused",
             Kind::Double { is_paused: false } => "a second queue server starts",
-            Kind::Double { is_paused: true } => "the queue server is paused, and a second one starts",
+            Kind::Double { is_paused: true } => {
+                "the queue server is paused, and a second one starts"
+            }
             Kind::Reset { .. } => "a client's socket breaks",
             Kind::Stall { .. } => "a client does not read",
             Kind::CrashLeader { .. } => "the journal's first leader crashes",
@@ -76,7 +91,11 @@ impl fmt::Display for QueueFault {
             Kind::HideLeader => "clients can't reach the journal's first leader",
             Kind::FullDisks => "all quotas are used up",
         };
-        write!(f, "at {:>5} ms, for {:>4} ms: {what}", self.at_ms, self.for_ms)
+        write!(
+            f,
+            "at {:>5} ms, for {:>4} ms: {what}",
+            self.at_ms, self.for_ms
+        )
     }
 }
 
@@ -89,7 +108,12 @@ pub(super) fn draw(rng: &mut Rng, span_ms: u64) -> Vec<QueueFault> {
             0..=2 => (Kind::Kill, 300),
             3 => (Kind::ShutDown, 500),
             4 => (Kind::Pause, 5000),
-            5..=7 => (Kind::Double { is_paused: one_in(rng, 3) }, 1500),
+            5..=7 => (
+                Kind::Double {
+                    is_paused: one_in(rng, 3),
+                },
+                1500,
+            ),
             8 | 9 => (Kind::Reset { client }, 1),
             10 => (Kind::Stall { client }, 2000),
             11 => (Kind::CrashLeader { seed }, 2500),
@@ -97,10 +121,17 @@ pub(super) fn draw(rng: &mut Rng, span_ms: u64) -> Vec<QueueFault> {
             14 => (Kind::HideLeader, 7000),
             _ => (Kind::FullDisks, 5000),
         };
-        let fault = QueueFault { at_ms: rng.below(span_ms), for_ms: 1 + rng.below(for_max_ms), kind };
+        let fault = QueueFault {
+            at_ms: rng.below(span_ms),
+            for_ms: 1 + rng.below(for_max_ms),
+            kind,
+        };
         // A server has most to lose while its writes are not committed.
         if for_max_ms >= 2500 && one_in(rng, 2) {
-            let kind = pick(rng, &[Kind::Kill, Kind::Kill, Kind::Double { is_paused: false }]);
+            let kind = pick(
+                rng,
+                &[Kind::Kill, Kind::Kill, Kind::Double { is_paused: false }],
+            );
             faults.push(QueueFault {
                 at_ms: fault.at_ms + rng.below(fault.for_ms),
                 for_ms: 1 + rng.below(300),

@@ -36,15 +36,33 @@ impl Intruder {
             return;
         }
         self.next_at = world.now() + Duration::from_millis(1 + self.rng.below(1000));
-        let (key, value) = (Some(self.junk()), (!one_in(&mut self.rng, 4)).then(|| self.junk()));
-        let topics = vec![(JOURNAL_TOPIC.into(), vec![ProducerRecord { key, value, ..Default::default() }])];
-        let send = ProducerCall::Send { topics, acks: -1, compression: Compression::None, timeout: None };
-        self.producer.give(world, ClientInput::Call(CallId(self.next_at.0), send));
+        let (key, value) = (
+            Some(self.junk()),
+            (!one_in(&mut self.rng, 4)).then(|| self.junk()),
+        );
+        let topics = vec![(
+            JOURNAL_TOPIC.into(),
+            vec![ProducerRecord {
+                key,
+                value,
+                ..Default::default()
+            }],
+        )];
+        let send = ProducerCall::Send {
+            topics,
+            acks: -1,
+            compression: Compression::None,
+            timeout: None,
+        };
+        self.producer
+            .give(world, ClientInput::Call(CallId(self.next_at.0), send));
     }
 
     /// A byte that could be a kind or a version, and then text.
     fn junk(&mut self) -> Bytes {
         let (first, length) = (self.rng.below(20) as u8, 1 + self.rng.below(30));
-        std::iter::once(first).chain((0..length).map(|_| b'a' + self.rng.below(26) as u8)).collect()
+        std::iter::once(first)
+            .chain((0..length).map(|_| b'a' + self.rng.below(26) as u8))
+            .collect()
     }
 }

@@ -64,7 +64,10 @@ pub(super) struct Queue {
 impl Queue {
     /// True if it may answer a publish with a nack.
     pub(super) fn may_refuse(&self) -> bool {
-        self.kind == Kind::Stream || self.max_length.is_some_and(|(_, overflow)| overflow != "drop-head")
+        self.kind == Kind::Stream
+            || self
+                .max_length
+                .is_some_and(|(_, overflow)| overflow != "drop-head")
     }
 
     /// True if publishers send to it.
@@ -75,7 +78,9 @@ impl Queue {
     /// True if no other client holds or takes its messages. Only the server knows whether it has seen the end of this client's last
     /// connection.
     pub(super) fn has_one_reader(&self, host: &Host, server: ServerId) -> bool {
-        let view = host.server(server).and_then(|server| server.queues()?.queue("/", &self.name));
+        let view = host
+            .server(server)
+            .and_then(|server| server.queues()?.queue("/", &self.name));
         self.consumers + usize::from(self.has_receiver) == 1
             && view.is_some_and(|view| view.consumers == 0 && view.unacked == 0)
     }
@@ -103,17 +108,34 @@ impl Layout {
             if !one_in(rng, 5) {
                 let (name, origin) = (format!("{}.dead", queue.name), Some(queues.len() + 1));
                 queue.dead = Some(queues.len());
-                queues.push(Queue { name, kind: queue.kind, origin, consumers: 1, ..Queue::default() });
+                queues.push(Queue {
+                    name,
+                    kind: queue.kind,
+                    origin,
+                    consumers: 1,
+                    ..Queue::default()
+                });
             }
             queues.push(queue);
         }
         if one_in(rng, 4) {
             let (name, is_in_fanout) = ("log".to_owned(), one_in(rng, 2));
-            queues.push(Queue { name, kind: Kind::Stream, is_in_fanout, consumers: 1, ..Queue::default() });
+            queues.push(Queue {
+                name,
+                kind: Kind::Stream,
+                is_in_fanout,
+                consumers: 1,
+                ..Queue::default()
+            });
         }
         if one_in(rng, 4) {
             let (name, consumers) = ("intake".to_owned(), 1 + rng.below(2) as usize);
-            queues.push(Queue { name, has_source: true, consumers, ..Queue::default() });
+            queues.push(Queue {
+                name,
+                has_source: true,
+                consumers,
+                ..Queue::default()
+            });
         }
         Self { queues }
     }
@@ -128,7 +150,9 @@ impl Layout {
 
     /// The indexes of the queues that are `wanted`.
     pub(super) fn find(&self, wanted: impl Fn(&Queue) -> bool) -> Vec<usize> {
-        (0..self.queues.len()).filter(|at| wanted(&self.queues[*at])).collect()
+        (0..self.queues.len())
+            .filter(|at| wanted(&self.queues[*at]))
+            .collect()
     }
 
     /// Declares all that is durable.
@@ -138,17 +162,28 @@ impl Layout {
             declare_exchange(FANOUT, "fanout", Table::default()),
             declare_exchange(DELAYED, "x-delayed-message", delayed),
         ];
-        for queue in self.queues.iter().filter(|queue| queue.kind != Kind::Transient) {
+        for queue in self
+            .queues
+            .iter()
+            .filter(|queue| queue.kind != Kind::Transient)
+        {
             methods.push(declare_queue(&queue.name, self.arguments(queue)));
             methods.extend(queue.is_in_fanout.then(|| bind(&queue.name, FANOUT, "")));
-            methods.extend(queue.is_target().then(|| bind(&queue.name, DELAYED, &queue.name)));
+            methods.extend(
+                queue
+                    .is_target()
+                    .then(|| bind(&queue.name, DELAYED, &queue.name)),
+            );
         }
         methods
     }
 
     /// Declares what a server's end removes.
     pub(super) fn transient_declarations(&self) -> impl Iterator<Item = Method> {
-        let transient = self.queues.iter().filter(|queue| queue.kind == Kind::Transient);
+        let transient = self
+            .queues
+            .iter()
+            .filter(|queue| queue.kind == Kind::Transient);
         transient.map(|queue| declare_transient_queue(&queue.name, self.arguments(queue)))
     }
 
@@ -156,9 +191,14 @@ impl Layout {
     pub(super) fn describe(&self) -> impl Iterator<Item = String> {
         self.queues.iter().map(|queue| {
             let arguments = self.arguments(queue).0.into_iter();
-            let arguments =
-                arguments.map(|(name, value)| format!(" {}={value}", String::from_utf8_lossy(&name)));
-            format!("queue {}: {:?}{}", queue.name, queue.kind, arguments.collect::<String>())
+            let arguments = arguments
+                .map(|(name, value)| format!(" {}={value}", String::from_utf8_lossy(&name)));
+            format!(
+                "queue {}: {:?}{}",
+                queue.name,
+                queue.kind,
+                arguments.collect::<String>()
+            )
         })
     }
 
@@ -168,32 +208,71 @@ impl Layout {
         let is_quorum = queue.kind == Kind::Quorum;
         let arguments = [
             ("x-queue-type", is_quorum.then(|| Value::text("quorum"))),
-            ("x-queue-type", (queue.kind == Kind::Stream).then(|| Value::text("stream"))),
-            ("x-max-priority", (queue.max_priority > 0).then(|| number(queue.max_priority.into()))),
+            (
+                "x-queue-type",
+                (queue.kind == Kind::Stream).then(|| Value::text("stream")),
+            ),
+            (
+                "x-max-priority",
+                (queue.max_priority > 0).then(|| number(queue.max_priority.into())),
+            ),
             ("x-message-ttl", queue.ttl_ms.map(number)),
-            ("x-max-length", queue.max_length.map(|(length, _)| number(length))),
-            ("x-overflow", queue.max_length.map(|(_, overflow)| Value::text(overflow))),
-            ("x-delivery-limit", is_quorum.then(|| queue.delivery_limit.map_or(Value::I64(-1), number))),
-            ("x-single-active-consumer", queue.is_single_active.then_some(Value::Bool(true))),
+            (
+                "x-max-length",
+                queue.max_length.map(|(length, _)| number(length)),
+            ),
+            (
+                "x-overflow",
+                queue.max_length.map(|(_, overflow)| Value::text(overflow)),
+            ),
+            (
+                "x-delivery-limit",
+                is_quorum.then(|| queue.delivery_limit.map_or(Value::I64(-1), number)),
+            ),
+            (
+                "x-single-active-consumer",
+                queue.is_single_active.then_some(Value::Bool(true)),
+            ),
             ("x-dead-letter-exchange", dead.map(|_| Value::text(""))),
             ("x-dead-letter-routing-key", dead.map(Value::text)),
-            ("x-kafka-topic", queue.has_source.then(|| Value::text(SOURCE))),
+            (
+                "x-kafka-topic",
+                queue.has_source.then(|| Value::text(SOURCE)),
+            ),
         ];
-        arguments.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+        arguments
+            .into_iter()
+            .filter_map(|(name, value)| Some((name, value?)))
+            .collect()
     }
 }
 
 /// The first queue is durable and refuses nothing, so that each kind of publisher has a target.
 fn draw_queue(rng: &mut Rng, number: u64) -> Queue {
-    let kinds = [Kind::Classic, Kind::Classic, Kind::Quorum, Kind::Classic, Kind::Quorum, Kind::Transient];
+    let kinds = [
+        Kind::Classic,
+        Kind::Classic,
+        Kind::Quorum,
+        Kind::Classic,
+        Kind::Quorum,
+        Kind::Transient,
+    ];
     let kind = pick(rng, &kinds[..if number == 0 { 3 } else { 6 }]);
     let is_quorum = kind == Kind::Quorum;
     let overflows = ["drop-head", "reject-publish", "reject-publish-dlx"];
-    let overflows = &overflows[..if number == 0 { 1 } else { 3 - usize::from(is_quorum) }];
+    let overflows = &overflows[..if number == 0 {
+        1
+    } else {
+        3 - usize::from(is_quorum)
+    }];
     Queue {
         name: format!("q{number}"),
         kind,
-        max_priority: if !is_quorum && one_in(rng, 3) { pick(rng, &[2, 5]) } else { 0 },
+        max_priority: if !is_quorum && one_in(rng, 3) {
+            pick(rng, &[2, 5])
+        } else {
+            0
+        },
         ttl_ms: one_in(rng, 4).then(|| 20 + rng.below(1500)),
         max_length: one_in(rng, 3).then(|| (1 + rng.below(12), pick(rng, overflows))),
         delivery_limit: (is_quorum && one_in(rng, 2)).then(|| rng.below(3)),

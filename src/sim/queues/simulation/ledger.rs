@@ -17,7 +17,10 @@ pub(super) struct Number(pub(super) usize);
 
 impl Number {
     pub(super) fn read(body: &[u8]) -> Option<Self> {
-        let digits = body.strip_prefix(b"m")?.split(|byte| *byte == b'.').next()?;
+        let digits = body
+            .strip_prefix(b"m")?
+            .split(|byte| *byte == b'.')
+            .next()?;
         Some(Self(std::str::from_utf8(digits).ok()?.parse().ok()?))
     }
 
@@ -115,8 +118,14 @@ pub(super) struct Seen<'a> {
 
 impl fmt::Display for Seen<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Reader { server, channel, .. } = self.reader;
-        write!(f, "server {} delivers {} of {} on channel {channel}", server.0, self.number, self.queue.name)
+        let Reader {
+            server, channel, ..
+        } = self.reader;
+        write!(
+            f,
+            "server {} delivers {} of {} on channel {channel}",
+            server.0, self.number, self.queue.name
+        )
     }
 }
 
@@ -165,7 +174,11 @@ impl Ledger {
 
     /// Makes one delay in three a long one.
     pub(super) fn stretched(&self, delay_ms: u64) -> u64 {
-        if delay_ms % 3 == 1 { delay_ms + self.long_delay_ms } else { delay_ms }
+        if delay_ms % 3 == 1 {
+            delay_ms + self.long_delay_ms
+        } else {
+            delay_ms
+        }
     }
 
     /// True if a delay or a time to live of a message that was sent at `since` can be over by the wall clock.

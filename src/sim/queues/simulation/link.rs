@@ -71,9 +71,21 @@ pub(super) struct Link {
 
 impl Link {
     pub(super) fn open(now: Instant, host: &mut Host, rng: &mut Rng) -> Self {
-        let login = Login { heartbeat: 1, frame_max: pick(rng, &[8192, 131_072]), ..Login::default() };
+        let login = Login {
+            heartbeat: 1,
+            frame_max: pick(rng, &[8192, 131_072]),
+            ..Login::default()
+        };
         let (socket, server, client) = (host.connect(now), host.newest(), AmqpClient::new(login));
-        let mut link = Self { socket, server, client, channel: 0, calls: 0, sent_at: now, is_crashed: false };
+        let mut link = Self {
+            socket,
+            server,
+            client,
+            channel: 0,
+            calls: 0,
+            sent_at: now,
+            is_crashed: false,
+        };
         link.call(&Method::ChannelOpen);
         link
     }

@@ -59,16 +59,29 @@ impl Plan {
     pub fn faults(&self) -> Vec<String> {
         let of_cluster = self.cluster.faults.iter().map(ToString::to_string);
         let own = self.faults.iter().map(ToString::to_string);
-        of_cluster.chain(own).chain(self.computer.iter().map(ToString::to_string)).collect()
+        of_cluster
+            .chain(own)
+            .chain(self.computer.iter().map(ToString::to_string))
+            .collect()
     }
 
     /// The same plan with only these of its faults, by number.
     pub fn with_faults(&self, kept: &[usize]) -> Self {
-        let own = (self.cluster.faults.len()..).zip(&self.faults).filter(|(at, _)| kept.contains(at));
+        let own = (self.cluster.faults.len()..)
+            .zip(&self.faults)
+            .filter(|(at, _)| kept.contains(at));
         let faults = own.map(|(_, fault)| fault.clone()).collect();
         let computer = (self.cluster.faults.len() + self.faults.len()..).zip(&self.computer);
-        let computer = computer.filter(|(at, _)| kept.contains(at)).map(|(_, fault)| *fault).collect();
-        Self { cluster: self.cluster.with_faults(kept), faults, computer, ..self.clone() }
+        let computer = computer
+            .filter(|(at, _)| kept.contains(at))
+            .map(|(_, fault)| *fault)
+            .collect();
+        Self {
+            cluster: self.cluster.with_faults(kept),
+            faults,
+            computer,
+            ..self.clone()
+        }
     }
 
     /// Half of the seeds have clients of AMQP 1.0. Those that tests name for a rare situation are among the others.
@@ -78,6 +91,10 @@ impl Plan {
 
     /// What some delays have on top, in ms. Only a jump of the date gets a run past it.
     pub(super) fn long_delay_ms(&self) -> u64 {
-        if self.computer.iter().any(ComputerFault::moves_date) { 3_600_000 } else { 0 }
+        if self.computer.iter().any(ComputerFault::moves_date) {
+            3_600_000
+        } else {
+            0
+        }
     }
 }

@@ -51,10 +51,19 @@ impl Publisher {
         }
     }
 
-    fn publish(&mut self, link: &mut Link, context: &mut Context<'_>, transaction: Option<Number>) -> Number {
+    fn publish(
+        &mut self,
+        link: &mut Link,
+        context: &mut Context<'_>,
+        transaction: Option<Number>,
+    ) -> Number {
         let Context { rng, judge, .. } = context;
         let (layout, number) = (&judge.ledger.layout, judge.ledger.next_number());
-        let delay_ms = if one_in(rng, 10) { judge.ledger.stretched(1 + rng.below(1200)) } else { 0 };
+        let delay_ms = if one_in(rng, 10) {
+            judge.ledger.stretched(1 + rng.below(1200))
+        } else {
+            0
+        };
         // A refusal would end a transaction with an error, and nobody would hear of it after a delay.
         let takes = |queue: &Queue| {
             queue.is_target()
@@ -63,8 +72,13 @@ impl Publisher {
         };
         let fanout = layout.find(|queue| queue.is_in_fanout);
         let (exchange, queues) = match delay_ms {
-            0 if one_in(rng, 3) && fanout.iter().all(|at| takes(&layout.queues[*at])) => (FANOUT, fanout),
-            _ => (if delay_ms > 0 { DELAYED } else { "" }, vec![pick(rng, &layout.find(takes))]),
+            0 if one_in(rng, 3) && fanout.iter().all(|at| takes(&layout.queues[*at])) => {
+                (FANOUT, fanout)
+            }
+            _ => (
+                if delay_ms > 0 { DELAYED } else { "" },
+                vec![pick(rng, &layout.find(takes))],
+            ),
         };
         let mut headers = Table::from_iter([("number", Value::I32(number.0 as i32))]);
         if delay_ms > 0 {
@@ -74,9 +88,14 @@ impl Publisher {
         let properties = Properties {
             headers: Some(headers),
             // A delayed exchange stores each message, and may release one again that is transient in its queue.
-            delivery_mode: Some(if delay_ms == 0 && one_in(rng, 6) { 1 } else { 2 }),
+            delivery_mode: Some(if delay_ms == 0 && one_in(rng, 6) {
+                1
+            } else {
+                2
+            }),
             priority: one_in(rng, 2).then(|| pick(rng, &[0, 1, 7])),
-            expiration: (may_expire && one_in(rng, 3)).then(|| (1 + rng.below(500)).to_string().into()),
+            expiration: (may_expire && one_in(rng, 3))
+                .then(|| (1 + rng.below(500)).to_string().into()),
             ..Properties::default()
         };
         let is_large = self.large_bodies > 0 && one_in(rng, 15);
@@ -86,9 +105,15 @@ impl Publisher {
         } else {
             pick(rng, &[0, 10, 10, 60, self.body_bytes])
         };
-        let routed =
-            methods::message(exchange, &layout.queues[queues[0]].name, number.body(padding as usize));
-        let message = Message { properties, ..routed };
+        let routed = methods::message(
+            exchange,
+            &layout.queues[queues[0]].name,
+            number.body(padding as usize),
+        );
+        let message = Message {
+            properties,
+            ..routed
+        };
         link.client.publish(CHANNEL, &message, false);
         judge.publish(Published {
             message,
@@ -98,7 +123,11 @@ impl Publisher {
             at: judge.ledger.now,
             delay_ms,
             transaction,
-            fate: if transaction.is_some() { Fate::Uncommitted } else { Fate::Unknown },
+            fate: if transaction.is_some() {
+                Fate::Uncommitted
+            } else {
+                Fate::Unknown
+            },
         })
     }
 }
@@ -118,20 +147,34 @@ impl Role for Publisher {
 
     fn hear(&mut self, _: &mut Link, received: Received, context: &mut Context<'_>) {
         match received.method {
-            Method::BasicAck { delivery_tag, multiple }
-            | Method::BasicNack { delivery_tag, multiple, .. } => {
+            Method::BasicAck {
+                delivery_tag,
+                multiple,
+            }
+            | Method::BasicNack {
+                delivery_tag,
+                multiple,
+                ..
+            } => {
                 assert!(
                     self.unconfirmed.contains_key(&delivery_tag),
                     "a second confirm of publish {delivery_tag}"
                 );
                 let first = if multiple { 0 } else { delivery_tag };
-                for (_, number) in self.unconfirmed.extract_if(first..=delivery_tag, |_, _| true) {
-                    context.judge.answer(number, matches!(received.method, Method::BasicAck { .. }));
+                for (_, number) in self
+                    .unconfirmed
+                    .extract_if(first..=delivery_tag, |_, _| true)
+                {
+                    context
+                        .judge
+                        .answer(number, matches!(received.method, Method::BasicAck { .. }));
                 }
             }
             Method::TxCommitOk => {
                 context.judge.reach("transaction committed");
-                self.committing.drain(..).for_each(|number| context.judge.answer(number, true));
+                self.committing
+                    .drain(..)
+                    .for_each(|number| context.judge.answer(number, true));
             }
             Method::ConnectionBlocked { .. } => context.judge.reach("publisher blocked"),
             _ => {}
@@ -144,9 +187,16 @@ impl Role for Publisher {
             return self.pause_max_ms;
         }
         self.has_probed = !is_working;
-        let transaction = (self.mode == Mode::Transactions).then(|| context.judge.ledger.next_number());
-        let count = if is_working { pick(context.rng, &[1, 1, 2, 3, 6]) } else { 1 };
-        let numbers: Vec<Number> = (0..count).map(|_| self.publish(link, context, transaction)).collect();
+        let transaction =
+            (self.mode == Mode::Transactions).then(|| context.judge.ledger.next_number());
+        let count = if is_working {
+            pick(context.rng, &[1, 1, 2, 3, 6])
+        } else {
+            1
+        };
+        let numbers: Vec<Number> = (0..count)
+            .map(|_| self.publish(link, context, transaction))
+            .collect();
         match self.mode {
             Mode::Confirms => {
                 self.unconfirmed.extend((self.sent + 1..).zip(numbers));
@@ -154,9 +204,9 @@ impl Role for Publisher {
             }
             Mode::Transactions if one_in(context.rng, 6) => link.call(&Method::TxRollback),
             Mode::Transactions => {
-                numbers
-                    .iter()
-                    .for_each(|number| context.judge.ledger.published[number.0].fate = Fate::Unknown);
+                numbers.iter().for_each(|number| {
+                    context.judge.ledger.published[number.0].fate = Fate::Unknown
+                });
                 self.committing = numbers;
                 link.call(&Method::TxCommit);
             }
@@ -164,12 +214,21 @@ impl Role for Publisher {
         }
         link.is_crashed = is_working && one_in(context.rng, 40);
         // Some publishes follow each other closely, so that writes are under way at any moment.
-        let pause_max_ms = if one_in(context.rng, 3) { 10 } else { self.pause_max_ms };
+        let pause_max_ms = if one_in(context.rng, 3) {
+            10
+        } else {
+            self.pause_max_ms
+        };
         1 + context.rng.below(pause_max_ms)
     }
 
     fn end(&mut self, _: &mut Judge) {
-        *self = Self::new(self.mode, self.pause_max_ms, self.body_bytes, self.large_bodies);
+        *self = Self::new(
+            self.mode,
+            self.pause_max_ms,
+            self.body_bytes,
+            self.large_bodies,
+        );
     }
 
     fn waits_for(&self, phase: Phase) -> Option<&'static str> {

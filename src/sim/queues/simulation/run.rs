@@ -49,7 +49,11 @@ pub struct Outcome {
 /// Runs a plan to its end, or to the first violation, of which the outcome has the trace. A panic is a violation as well.
 pub fn run(plan: &Plan) -> Outcome {
     let outcome = run_and_trace(plan, false);
-    if outcome.violation.is_some() { run_and_trace(plan, true) } else { outcome }
+    if outcome.violation.is_some() {
+        run_and_trace(plan, true)
+    } else {
+        outcome
+    }
 }
 
 /// Runs a plan, with a trace or without.
@@ -70,7 +74,11 @@ pub fn run_and_trace(plan: &Plan, is_traced: bool) -> Outcome {
         digest: run.world.digest() ^ run.digest,
         duration: run.world.now().since(begin),
         violation,
-        trace: if is_traced { run.trace(begin) } else { Vec::new() },
+        trace: if is_traced {
+            run.trace(begin)
+        } else {
+            Vec::new()
+        },
         reached: run.workload.judge.reached,
     }
 }
@@ -151,7 +159,9 @@ impl<'a> Run<'a> {
     }
 
     fn set_up(&mut self) -> Checked {
-        self.until("a new cluster starts", |run| metadata_caught_up(&run.world).map_or(Ok(()), Err))?;
+        self.until("a new cluster starts", |run| {
+            metadata_caught_up(&run.world).map_or(Ok(()), Err)
+        })?;
         if self.plan.layout.queues.iter().any(|queue| queue.has_source) {
             let topic = NewTopic {
                 topic: SOURCE.to_owned(),
@@ -159,10 +169,15 @@ impl<'a> Run<'a> {
                 configs: vec![("min.insync.replicas".to_owned(), "2".to_owned())],
                 ..NewTopic::default()
             };
-            self.administer(AdminCall::CreateTopics { topics: vec![topic], validate_only: false })?;
+            self.administer(AdminCall::CreateTopics {
+                topics: vec![topic],
+                validate_only: false,
+            })?;
         }
         servers::start(&mut self.world, &mut self.host, &mut self.workload.judge);
-        self.phase(Phase::Setup, |run| metadata_caught_up(&run.world).map_or(Ok(()), Err))?;
+        self.phase(Phase::Setup, |run| {
+            metadata_caught_up(&run.world).map_or(Ok(()), Err)
+        })?;
         if let Some(log) = self.journal_log().filter(|_| self.plan.compacts) {
             self.checker.compacts(log);
             self.administer(kafka::compact_eagerly(JOURNAL_TOPIC))?;
@@ -172,10 +187,13 @@ impl<'a> Run<'a> {
 
     fn administer(&mut self, call: AdminCall) -> Checked {
         self.admin.replies.clear();
-        self.admin.give(&mut self.world, ClientInput::Call(CallId(0), call));
-        self.until("the admin client's call succeeds", |run| match run.admin.replies.front() {
-            Some((_, Ok(_))) => Ok(()),
-            other => Err(format!("{other:?}")),
+        self.admin
+            .give(&mut self.world, ClientInput::Call(CallId(0), call));
+        self.until("the admin client's call succeeds", |run| {
+            match run.admin.replies.front() {
+                Some((_, Ok(_))) => Ok(()),
+                other => Err(format!("{other:?}")),
+            }
         })
     }
 
@@ -183,7 +201,12 @@ impl<'a> Run<'a> {
         let begin = self.world.now();
         let leader = kafka::leader(&self.world, &journal()).unwrap_or(BrokerId(1));
         let mut faults = self.plan.cluster.faults.clone();
-        faults.extend(self.plan.faults.iter().flat_map(|fault| fault.of_brokers(leader, &self.world.ids())));
+        faults.extend(
+            self.plan
+                .faults
+                .iter()
+                .flat_map(|fault| fault.of_brokers(leader, &self.world.ids())),
+        );
         self.schedule = Schedule::new(faults, begin).with_computer(&self.plan.computer);
         self.workload.judge.ledger.long_delay_ms = self.plan.long_delay_ms();
         self.schedule.start(begin);
@@ -194,8 +217,8 @@ impl<'a> Run<'a> {
             self.intruder.until = end;
         }
         self.until("the faults end", |run| {
-            let is_over =
-                run.world.now() >= end && run.schedule.next_at().or(run.servers.next_at()).is_none();
+            let is_over = run.world.now() >= end
+                && run.schedule.next_at().or(run.servers.next_at()).is_none();
             if is_over { Ok(()) } else { Err(String::new()) }
         })
     }
@@ -206,11 +229,19 @@ impl<'a> Run<'a> {
         if long_delay_ms == 0 {
             return Ok(());
         }
-        self.phase(Phase::Recover, |run| metadata_caught_up(&run.world).map_or(Ok(()), Err))?;
+        self.phase(Phase::Recover, |run| {
+            metadata_caught_up(&run.world).map_or(Ok(()), Err)
+        })?;
         let ms = self.world.wall_clock().set_back().as_millis() as u64 + long_delay_ms;
-        self.workload.judge.tell(format_args!("the computer sleeps ({ms} ms)"));
+        self.workload
+            .judge
+            .tell(format_args!("the computer sleeps ({ms} ms)"));
         self.world.jump_date(ms as i64);
-        self.workload.judge.ledger.wall_clock.clone_from(self.world.wall_clock());
+        self.workload
+            .judge
+            .ledger
+            .wall_clock
+            .clone_from(self.world.wall_clock());
         Ok(())
     }
 
@@ -223,7 +254,9 @@ impl<'a> Run<'a> {
                 .unwrap_or_default()
         };
         if self.was_trimmed_by_predecessor() {
-            self.workload.judge.reach("journal trimmed by a predecessor");
+            self.workload
+                .judge
+                .reach("journal trimmed by a predecessor");
             self.replace_server()?;
         }
         let before = durable_part(self);
@@ -234,15 +267,26 @@ impl<'a> Run<'a> {
     fn replace_server(&mut self) -> Checked {
         servers::kill(&mut self.world, &mut self.host, &mut self.workload.judge);
         servers::start(&mut self.world, &mut self.host, &mut self.workload.judge);
-        self.until("a new server loads the journal", |run| progress::at_rest(&run.host))
+        self.until("a new server loads the journal", |run| {
+            progress::at_rest(&run.host)
+        })
     }
 
     /// On a full disk, a server trims messages whose removal it can't store. If the trim takes effect after the next server has
     /// loaded them, that one rightly has more than the journal. `confirmed_kept` still asks for the reason of each removal.
     fn was_trimmed_by_predecessor(&self) -> bool {
-        let start = kafka::committed(&self.world, &journal()).map_or(0, |(offsets, _)| offsets.start.0);
-        self.workload.judge.ledger.blocked.first().is_some_and(|first| *first < self.host.newest())
-            && self.host.queues().is_some_and(|queues| queues.trim_offset() < start)
+        let start =
+            kafka::committed(&self.world, &journal()).map_or(0, |(offsets, _)| offsets.start.0);
+        self.workload
+            .judge
+            .ledger
+            .blocked
+            .first()
+            .is_some_and(|first| *first < self.host.newest())
+            && self
+                .host
+                .queues()
+                .is_some_and(|queues| queues.trim_offset() < start)
     }
 
     fn journal_log(&self) -> Option<LogId> {
@@ -251,8 +295,16 @@ impl<'a> Run<'a> {
     }
 
     fn count_journal(&mut self) {
-        let Some((offsets, records)) = kafka::committed(&self.world, &journal()) else { return };
-        if self.intruder.producer.replies.iter().any(|(_, result)| result.is_ok()) {
+        let Some((offsets, records)) = kafka::committed(&self.world, &journal()) else {
+            return;
+        };
+        if self
+            .intruder
+            .producer
+            .replies
+            .iter()
+            .any(|(_, result)| result.is_ok())
+        {
             self.workload.judge.reach("foreign record in the journal");
         }
         if offsets.start > Offset::ZERO {
@@ -265,8 +317,10 @@ impl<'a> Run<'a> {
 
     fn begin(&mut self, phase: Phase) {
         self.workload.begin(phase, &mut self.host);
-        self.jms.begin(phase, &mut self.host, &mut self.workload.judge);
-        self.amqp1.begin(phase, &mut self.host, &mut self.workload.judge);
+        self.jms
+            .begin(phase, &mut self.host, &mut self.workload.judge);
+        self.amqp1
+            .begin(phase, &mut self.host, &mut self.workload.judge);
     }
 
     /// Begins a phase, and runs until no client waits and `is_done`.
@@ -275,7 +329,9 @@ impl<'a> Run<'a> {
         self.until(&format!("the phase {phase:?} ends"), |run| {
             is_done(run)?;
             let awaited = run.workload.waits_for().or_else(|| run.jms.waits_for());
-            awaited.or_else(|| run.amqp1.waits_for()).map_or(Ok(()), Err)
+            awaited
+                .or_else(|| run.amqp1.waits_for())
+                .map_or(Ok(()), Err)
         })
     }
 
@@ -293,7 +349,10 @@ impl<'a> Run<'a> {
                 Ok(()) => return Ok(()),
                 Err(missing) if until >= end => {
                     let what = format!("not within {PHASE_MAX:?}: {what}: {missing}");
-                    return Err(Violation { invariant: "progress", what });
+                    return Err(Violation {
+                        invariant: "progress",
+                        what,
+                    });
                 }
                 Err(_) => {}
             }
@@ -302,7 +361,18 @@ impl<'a> Run<'a> {
 
     /// Runs the next event, and checks it. Returns false if there is none until `until`.
     fn step(&mut self, until: Instant) -> Result<bool, Violation> {
-        let Self { world, host, workload, jms, amqp1, admin, intruder, servers, schedule, .. } = self;
+        let Self {
+            world,
+            host,
+            workload,
+            jms,
+            amqp1,
+            admin,
+            intruder,
+            servers,
+            schedule,
+            ..
+        } = self;
         let due = [
             host.next_at(),
             workload.next_at(),
@@ -324,7 +394,11 @@ impl<'a> Run<'a> {
         }
         if !has_stepped && due.is_some() {
             if schedule.advance(world, &mut self.checker, &mut Clients(workload, host)) {
-                workload.judge.ledger.wall_clock.clone_from(world.wall_clock());
+                workload
+                    .judge
+                    .ledger
+                    .wall_clock
+                    .clone_from(world.wall_clock());
             }
             servers.advance(world, host, workload);
             admin.wake(world);
@@ -346,18 +420,33 @@ impl<'a> Run<'a> {
             match heard {
                 Heard::Bytes(socket, bytes) => {
                     let checksum = u64::from(tabmq_protocol::checksum::crc32c(&bytes));
-                    self.digest =
-                        (self.digest ^ checksum).wrapping_mul(0x0000_0100_0000_01b3).rotate_left(23);
-                    self.jms.hear(socket, Some(&bytes), &mut self.host, &mut self.workload.judge);
-                    self.amqp1.hear(socket, Some(&bytes), &mut self.host, &mut self.workload.judge);
+                    self.digest = (self.digest ^ checksum)
+                        .wrapping_mul(0x0000_0100_0000_01b3)
+                        .rotate_left(23);
+                    self.jms.hear(
+                        socket,
+                        Some(&bytes),
+                        &mut self.host,
+                        &mut self.workload.judge,
+                    );
+                    self.amqp1.hear(
+                        socket,
+                        Some(&bytes),
+                        &mut self.host,
+                        &mut self.workload.judge,
+                    );
                     self.workload.receive(socket, bytes, &mut self.host);
                 }
                 Heard::Closed(socket) => {
-                    self.jms.hear(socket, None, &mut self.host, &mut self.workload.judge);
-                    self.amqp1.hear(socket, None, &mut self.host, &mut self.workload.judge);
+                    self.jms
+                        .hear(socket, None, &mut self.host, &mut self.workload.judge);
+                    self.amqp1
+                        .hear(socket, None, &mut self.host, &mut self.workload.judge);
                     self.workload.closed(socket);
                 }
-                Heard::State(id, state) => self.servers.changed(id, &state, &mut self.workload.judge),
+                Heard::State(id, state) => {
+                    self.servers.changed(id, &state, &mut self.workload.judge)
+                }
                 Heard::Response(..) | Heard::Event(..) => {}
             }
         }
@@ -367,14 +456,20 @@ impl<'a> Run<'a> {
     fn check(&mut self) -> Checked {
         while let Some(id) = self.world.next_touched() {
             // A full disk compacts the journal, whatever its configs say.
-            if self.world.storage(id).is_some_and(|storage| storage.is_full())
+            if self
+                .world
+                .storage(id)
+                .is_some_and(|storage| storage.is_full())
                 && let Some(log) = self.journal_log()
             {
                 self.checker.compacts(log);
             }
             // So does a sleep that outlasts `min.compaction.lag.ms`.
             if self.plan.long_delay_ms() > 0
-                && let Some(log) = self.world.broker(id).and_then(|broker| broker.replicas().log(&journal()))
+                && let Some(log) = self
+                    .world
+                    .broker(id)
+                    .and_then(|broker| broker.replicas().log(&journal()))
                 && log.is_cleaning()
             {
                 self.checker.compacts(log.id());
@@ -392,16 +487,29 @@ impl<'a> Run<'a> {
     }
 
     fn trace(&self, begin: Instant) -> Vec<String> {
-        let told = self.schedule.told.iter().chain(self.workload.judge.told.iter().flatten());
+        let told = self
+            .schedule
+            .told
+            .iter()
+            .chain(self.workload.judge.told.iter().flatten());
         let told = told.map(|(at, text)| (*at, format!("-- {text}")));
-        let events =
-            self.world.events().iter().map(|(at, id, event)| (*at, format!("broker {id}: {event:?}")));
+        let events = self
+            .world
+            .events()
+            .iter()
+            .map(|(at, id, event)| (*at, format!("broker {id}: {event:?}")));
         let mut lines: Vec<(Instant, String)> = told.chain(events).collect();
         lines.sort_by_key(|(at, _)| *at);
-        lines.into_iter().map(|(at, text)| format!("{:>6} ms  {text}", at.since(begin).as_millis())).collect()
+        lines
+            .into_iter()
+            .map(|(at, text)| format!("{:>6} ms  {text}", at.since(begin).as_millis()))
+            .collect()
     }
 }
 
 fn journal() -> TopicPartition {
-    TopicPartition { topic: JOURNAL_TOPIC.into(), partition: 0.into() }
+    TopicPartition {
+        topic: JOURNAL_TOPIC.into(),
+        partition: 0.into(),
+    }
 }

@@ -32,7 +32,10 @@ impl Servers {
     /// Counts the times of the faults from `begin`.
     pub(super) fn schedule(&mut self, begin: Instant, faults: &[QueueFault]) {
         for fault in faults {
-            self.add(begin + Duration::from_millis(fault.at_ms), Step::Begin(fault.clone()));
+            self.add(
+                begin + Duration::from_millis(fault.at_ms),
+                Step::Begin(fault.clone()),
+            );
         }
     }
 
@@ -42,11 +45,17 @@ impl Servers {
     }
 
     pub(super) fn advance(&mut self, world: &mut World, host: &mut Host, workload: &mut Workload) {
-        while let Some(step) = self.steps.first_entry().filter(|first| first.key().0 <= world.now()) {
+        while let Some(step) = self
+            .steps
+            .first_entry()
+            .filter(|first| first.key().0 <= world.now())
+        {
             let judge = &mut workload.judge;
             match step.remove() {
                 Step::Begin(fault) => self.begin(&fault, world, host, workload),
-                Step::Replace if judge.ledger.ended.contains(&host.newest()) => start(world, host, judge),
+                Step::Replace if judge.ledger.ended.contains(&host.newest()) => {
+                    start(world, host, judge)
+                }
                 Step::Replace => {}
                 Step::Resume(id) => {
                     judge.tell(format_args!("server {} resumes", id.0));
@@ -62,7 +71,10 @@ impl Servers {
         judge.tell(format_args!("server {} is {state:?}", id.0));
         let now = judge.ledger.now;
         let ledger = &mut judge.ledger;
-        let has_rival = ledger.ran_at.keys().any(|other| *other < id && !ledger.ended.contains(other));
+        let has_rival = ledger
+            .ran_at
+            .keys()
+            .any(|other| *other < id && !ledger.ended.contains(other));
         if matches!(state, State::Blocked(_)) {
             ledger.blocked.insert(id);
             if !ledger.ran_at.contains_key(&id) {
@@ -95,8 +107,17 @@ impl Servers {
         self.steps.insert((at, self.added), step);
     }
 
-    fn begin(&mut self, fault: &QueueFault, world: &mut World, host: &mut Host, workload: &mut Workload) {
-        let (id, end) = (host.newest(), world.now() + Duration::from_millis(fault.for_ms));
+    fn begin(
+        &mut self,
+        fault: &QueueFault,
+        world: &mut World,
+        host: &mut Host,
+        workload: &mut Workload,
+    ) {
+        let (id, end) = (
+            host.newest(),
+            world.now() + Duration::from_millis(fault.for_ms),
+        );
         let judge = &mut workload.judge;
         judge.tell(format_args!("fault begins: {fault}"));
         match fault.kind {
@@ -119,7 +140,10 @@ impl Servers {
                 start(world, host, judge);
             }
             Kind::Reset { client } => {
-                workload.socket(client).into_iter().for_each(|socket| workload.reset(socket, host));
+                workload
+                    .socket(client)
+                    .into_iter()
+                    .for_each(|socket| workload.reset(socket, host));
             }
             Kind::Stall { client } => {
                 if let Some(socket) = workload.socket(client) {
@@ -127,7 +151,8 @@ impl Servers {
                     self.add(end, Step::Read(socket));
                 }
             }
-            Kind::CrashLeader { .. } | Kind::IsolateLeader | Kind::HideLeader | Kind::FullDisks => {}
+            Kind::CrashLeader { .. } | Kind::IsolateLeader | Kind::HideLeader | Kind::FullDisks => {
+            }
         }
     }
 }
@@ -143,7 +168,10 @@ pub(super) fn start(world: &mut World, host: &mut Host, judge: &mut Judge) {
 }
 
 pub(super) fn kill(world: &mut World, host: &mut Host, judge: &mut Judge) {
-    if host.queues().is_some_and(|queues| queues.uncommitted_bytes() > 0) {
+    if host
+        .queues()
+        .is_some_and(|queues| queues.uncommitted_bytes() > 0)
+    {
         judge.reach("server killed with uncommitted records");
     }
     judge.ledger.ended.insert(host.newest());

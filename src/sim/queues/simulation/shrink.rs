@@ -20,7 +20,12 @@ pub struct Failure {
 
 /// Removes one of the faults in `kept` after another, as long as a violation of the same invariant remains.
 pub fn shrink(plan: &Plan, mut kept: Vec<usize>, mut outcome: Outcome) -> Failure {
-    let invariant = |outcome: &Outcome| outcome.violation.as_ref().map(|violation| violation.invariant);
+    let invariant = |outcome: &Outcome| {
+        outcome
+            .violation
+            .as_ref()
+            .map(|violation| violation.invariant)
+    };
     loop {
         let before = kept.len();
         for at in (0..before).rev() {
@@ -31,7 +36,12 @@ pub fn shrink(plan: &Plan, mut kept: Vec<usize>, mut outcome: Outcome) -> Failur
             }
         }
         if kept.len() == before {
-            return Failure { plan: plan.clone(), kept, outcome, trace_lines: 80 };
+            return Failure {
+                plan: plan.clone(),
+                kept,
+                outcome,
+                trace_lines: 80,
+            };
         }
     }
 }
@@ -39,7 +49,10 @@ pub fn shrink(plan: &Plan, mut kept: Vec<usize>, mut outcome: Outcome) -> Failur
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (trace, plan, seed) = (&self.outcome.trace, &self.plan, self.plan.seed());
-        for line in trace.iter().skip(trace.len().saturating_sub(self.trace_lines)) {
+        for line in trace
+            .iter()
+            .skip(trace.len().saturating_sub(self.trace_lines))
+        {
             writeln!(f, "{line}")?;
         }
         writeln!(
@@ -47,15 +60,29 @@ impl fmt::Display for Failure {
             "\nseed {seed}: {} brokers, a cache of {} bytes",
             plan.cluster.brokers, plan.cache_bytes
         )?;
-        plan.layout.describe().try_for_each(|queue| writeln!(f, "  {queue}"))?;
-        for (number, fault) in plan.faults().iter().enumerate().filter(|(at, _)| self.kept.contains(at)) {
+        plan.layout
+            .describe()
+            .try_for_each(|queue| writeln!(f, "  {queue}"))?;
+        for (number, fault) in plan
+            .faults()
+            .iter()
+            .enumerate()
+            .filter(|(at, _)| self.kept.contains(at))
+        {
             writeln!(f, "  {number}: {fault}")?;
         }
         if let Some(violation) = &self.outcome.violation {
             writeln!(f, "violated: {violation}")?;
         }
         let kept: Vec<String> = self.kept.iter().map(ToString::to_string).collect();
-        let kept = if kept.is_empty() { "none".to_owned() } else { kept.join(",") };
-        write!(f, "replay: cargo run --profile sim --bin sim -- --queues --seed {seed} --faults {kept}")
+        let kept = if kept.is_empty() {
+            "none".to_owned()
+        } else {
+            kept.join(",")
+        };
+        write!(
+            f,
+            "replay: cargo run --profile sim --bin sim -- --queues --seed {seed} --faults {kept}"
+        )
     }
 }

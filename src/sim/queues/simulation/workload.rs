@@ -29,8 +29,14 @@ struct Client {
 
 impl Client {
     fn next_at(&self, phase: Phase) -> Option<Instant> {
-        let beat_at = self.link.as_ref().filter(|link| link.client.is_open()).map(|link| link.sent_at + BEAT);
-        self.role.is_active(phase).then(|| beat_at.map_or(self.acts_at, |at| at.min(self.acts_at)))
+        let beat_at = self
+            .link
+            .as_ref()
+            .filter(|link| link.client.is_open())
+            .map(|link| link.sent_at + BEAT);
+        self.role
+            .is_active(phase)
+            .then(|| beat_at.map_or(self.acts_at, |at| at.min(self.acts_at)))
     }
 }
 
@@ -55,17 +61,31 @@ impl Workload {
     pub(super) fn new(plan: &Plan, world: &World, is_traced: bool) -> Self {
         let (mut rng, now) = (Rng::new(plan.seed() ^ 0x77ad), world.now());
         let mut roles: Vec<Box<dyn Role>> = vec![Box::new(Declarer::default())];
-        let last = pick(&mut rng, &[Mode::Plain, Mode::Transactions, Mode::Transactions]);
-        for (mode, large_bodies) in
-            [(Mode::Confirms, plan.large_bodies), (Mode::Confirms, 0), (last, plan.large_bodies / 2)]
-        {
-            roles.push(Box::new(Publisher::new(mode, 200 + rng.below(800), plan.body_bytes, large_bodies)));
+        let last = pick(
+            &mut rng,
+            &[Mode::Plain, Mode::Transactions, Mode::Transactions],
+        );
+        for (mode, large_bodies) in [
+            (Mode::Confirms, plan.large_bodies),
+            (Mode::Confirms, 0),
+            (last, plan.large_bodies / 2),
+        ] {
+            roles.push(Box::new(Publisher::new(
+                mode,
+                200 + rng.below(800),
+                plan.body_bytes,
+                large_bodies,
+            )));
         }
         let first_consumer = roles.len();
         for (at, queue) in plan.layout.queues.iter().enumerate() {
             for _ in 0..queue.consumers {
                 let is_late = one_in(&mut rng, if queue.origin.is_some() { 2 } else { 8 });
-                roles.push(Box::new(Consumer::new(at, pick(&mut rng, &[100, 300, 700]), is_late)));
+                roles.push(Box::new(Consumer::new(
+                    at,
+                    pick(&mut rng, &[100, 300, 700]),
+                    is_late,
+                )));
             }
         }
         Self {
@@ -73,7 +93,14 @@ impl Workload {
             producer: kafka::producer(world, plan.seed()),
             produces_at: None,
             phase: Phase::Rest,
-            clients: roles.into_iter().map(|role| Client { role, link: None, acts_at: now }).collect(),
+            clients: roles
+                .into_iter()
+                .map(|role| Client {
+                    role,
+                    link: None,
+                    acts_at: now,
+                })
+                .collect(),
             first_consumer,
             by_socket: BTreeMap::new(),
             next_at: None,
@@ -87,7 +114,13 @@ impl Workload {
         let now = self.judge.ledger.now;
         self.judge.tell(format_args!("phase {phase:?}"));
         (self.phase, self.next_at) = (phase, Some(now));
-        let has_source = self.judge.ledger.layout.queues.iter().any(|queue| queue.has_source);
+        let has_source = self
+            .judge
+            .ledger
+            .layout
+            .queues
+            .iter()
+            .any(|queue| queue.has_source);
         self.produces_at = (phase == Phase::Work && has_source).then_some(now);
         for at in 0..self.clients.len() {
             if let Some(socket) = (phase == Phase::Rest).then(|| self.drop_link(at)).flatten() {
@@ -99,7 +132,10 @@ impl Workload {
 
     /// When `act` is due.
     pub(super) fn next_at(&self) -> Option<Instant> {
-        [self.next_at, self.produces_at, self.producer.wake_at].into_iter().flatten().min()
+        [self.next_at, self.produces_at, self.producer.wake_at]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// What a client still waits for in this phase.
@@ -107,7 +143,10 @@ impl Workload {
         self.clients.iter().find_map(|client| {
             let call = client.link.as_ref().filter(|link| link.calls > 0);
             let call = call.map(|link| {
-                format!("channel {} waits for a reply of server {}", link.channel, link.server.0)
+                format!(
+                    "channel {} waits for a reply of server {}",
+                    link.channel, link.server.0
+                )
             });
             call.or_else(|| client.role.waits_for(self.phase).map(str::to_owned))
         })
@@ -115,7 +154,12 @@ impl Workload {
 
     /// The socket of a client that `choice` picks, if that is connected.
     pub(super) fn socket(&self, choice: u64) -> Option<SocketId> {
-        Some(self.clients[(choice % self.clients.len() as u64) as usize].link.as_ref()?.socket)
+        Some(
+            self.clients[(choice % self.clients.len() as u64) as usize]
+                .link
+                .as_ref()?
+                .socket,
+        )
     }
 
     /// Ends a consumer's process; with `is_silent`, its socket stays open.
@@ -142,24 +186,45 @@ impl Workload {
             self.produce(world);
         }
         for at in 0..self.clients.len() {
-            if self.clients[at].next_at(self.phase).is_some_and(|due| due <= now) {
+            if self.clients[at]
+                .next_at(self.phase)
+                .is_some_and(|due| due <= now)
+            {
                 self.act_as(at, now, host);
             }
         }
-        self.next_at = self.clients.iter().filter_map(|client| client.next_at(self.phase)).min();
+        self.next_at = self
+            .clients
+            .iter()
+            .filter_map(|client| client.next_at(self.phase))
+            .min();
     }
 
     fn act_as(&mut self, at: usize, now: Instant, host: &mut Host) {
-        let Self { judge, rng, phase, next_channel, .. } = self;
+        let Self {
+            judge,
+            rng,
+            phase,
+            next_channel,
+            ..
+        } = self;
         let client = &mut self.clients[at];
         if client.acts_at <= now {
             let pause_ms = match &mut client.link {
-                Some(link) if link.calls == 0 => {
-                    client.role.act(link, &mut Context { host, judge, rng, phase: *phase, next_channel })
-                }
+                Some(link) if link.calls == 0 => client.role.act(
+                    link,
+                    &mut Context {
+                        host,
+                        judge,
+                        rng,
+                        phase: *phase,
+                        next_channel,
+                    },
+                ),
                 Some(_) => 20 + rng.below(100),
                 None => {
-                    self.by_socket.insert(client.link.insert(Link::open(now, host, rng)).socket, at);
+                    self.by_socket
+                        .insert(client.link.insert(Link::open(now, host, rng)).socket, at);
                     20 + rng.below(50)
                 }
             };
@@ -175,11 +240,32 @@ impl Workload {
 
     /// Bytes have reached a client.
     pub(super) fn receive(&mut self, socket: SocketId, bytes: bytes::Bytes, host: &mut Host) {
-        let Self { judge, rng, phase, next_channel, .. } = self;
-        let Some(&at) = self.by_socket.get(&socket) else { return };
-        let Client { role, link: Some(link), .. } = &mut self.clients[at] else { return };
+        let Self {
+            judge,
+            rng,
+            phase,
+            next_channel,
+            ..
+        } = self;
+        let Some(&at) = self.by_socket.get(&socket) else {
+            return;
+        };
+        let Client {
+            role,
+            link: Some(link),
+            ..
+        } = &mut self.clients[at]
+        else {
+            return;
+        };
         link.client.receive(bytes);
-        let mut context = Context { host, judge, rng, phase: *phase, next_channel };
+        let mut context = Context {
+            host,
+            judge,
+            rng,
+            phase: *phase,
+            next_channel,
+        };
         while let Some(received) = link.client.pop() {
             hear(role.as_mut(), link, received, &mut context, at == 0);
         }
@@ -188,9 +274,18 @@ impl Workload {
 
     /// The server's end of a socket has closed.
     pub(super) fn closed(&mut self, socket: SocketId) {
-        let Some(&at) = self.by_socket.get(&socket) else { return };
-        if let Some(link) = self.clients[at].link.as_ref().filter(|link| link.client.is_open()) {
-            self.judge.closed(link.server, &format_args!("closing the socket of channel {}", link.channel));
+        let Some(&at) = self.by_socket.get(&socket) else {
+            return;
+        };
+        if let Some(link) = self.clients[at]
+            .link
+            .as_ref()
+            .filter(|link| link.client.is_open())
+        {
+            self.judge.closed(
+                link.server,
+                &format_args!("closing the socket of channel {}", link.channel),
+            );
         }
         self.drop_link(at);
     }
@@ -233,24 +328,44 @@ impl Workload {
             fate: Fate::Unknown,
         });
         let topics = vec![(SOURCE.into(), vec![record])];
-        let call = ProducerCall::Send { topics, acks: -1, compression: Compression::None, timeout: None };
-        self.producer.give(world, ClientInput::Call(CallId(number.0 as u64), call));
+        let call = ProducerCall::Send {
+            topics,
+            acks: -1,
+            compression: Compression::None,
+            timeout: None,
+        };
+        self.producer
+            .give(world, ClientInput::Call(CallId(number.0 as u64), call));
     }
 }
 
 /// Does what all roles do with a method of the server. Only the declarer `may_miss` a queue.
-fn hear(role: &mut dyn Role, link: &mut Link, received: Received, context: &mut Context<'_>, may_miss: bool) {
+fn hear(
+    role: &mut dyn Role,
+    link: &mut Link,
+    received: Received,
+    context: &mut Context<'_>,
+    may_miss: bool,
+) {
     match &received.method {
         Method::ChannelOpenOk => {
             link.calls -= 1;
             *context.next_channel += 1;
             link.channel = *context.next_channel;
-            context.judge.ledger.layout.transient_declarations().for_each(|method| link.call(&method));
+            context
+                .judge
+                .ledger
+                .layout
+                .transient_declarations()
+                .for_each(|method| link.call(&method));
             return role.begin(link, context);
         }
-        Method::ChannelClose { reply_code: 404, class_id: 50, method_id: 10, .. } if may_miss => {
-            link.calls -= 1
-        }
+        Method::ChannelClose {
+            reply_code: 404,
+            class_id: 50,
+            method_id: 10,
+            ..
+        } if may_miss => link.calls -= 1,
         Method::ChannelClose { .. } | Method::ConnectionClose { .. } => {
             link.is_crashed = true;
             // It acts no more, and waits for the socket to close.
@@ -265,7 +380,10 @@ fn hear(role: &mut dyn Role, link: &mut Link, received: Received, context: &mut 
         | Method::BasicAck { .. }
         | Method::BasicNack { .. } => {}
         reply => {
-            link.calls = link.calls.checked_sub(1).unwrap_or_else(|| panic!("{reply:?} answers no call"))
+            link.calls = link
+                .calls
+                .checked_sub(1)
+                .unwrap_or_else(|| panic!("{reply:?} answers no call"))
         }
     }
     role.hear(link, received, context);

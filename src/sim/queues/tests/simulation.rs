@@ -41,7 +41,10 @@ fn the_first_seeds_keep_all_invariants() {
         let plan = Plan::draw(seed);
         let outcome = run(&plan);
         if outcome.violation.is_some() {
-            panic!("{}", shrink(&plan, (0..plan.faults().len()).collect(), outcome));
+            panic!(
+                "{}",
+                shrink(&plan, (0..plan.faults().len()).collect(), outcome)
+            );
         }
         reached.extend(outcome.reached.into_keys());
     }
@@ -76,7 +79,10 @@ fn the_first_seeds_keep_all_invariants() {
         "server killed with uncommitted records",
         "transaction committed",
     ] {
-        assert!(reached.contains(situation), "no run has reached: {situation}");
+        assert!(
+            reached.contains(situation),
+            "no run has reached: {situation}"
+        );
     }
 }
 
@@ -87,7 +93,11 @@ fn a_seed_gives_the_same_run_each_time() {
         let [first, second] = [(); 2].map(|()| run_and_trace(&plan, true));
         assert!(first.trace.len() > 100);
         assert_eq!((first.digest, first.trace), (second.digest, second.trace));
-        assert_eq!(run(&plan).digest, first.digest, "the trace does not change the run");
+        assert_eq!(
+            run(&plan).digest,
+            first.digest,
+            "the trace does not change the run"
+        );
     }
 }
 
@@ -95,10 +105,15 @@ fn a_seed_gives_the_same_run_each_time() {
 fn a_failure_is_shrunk_and_says_how_to_replay_it() {
     switch_on(Some(Mutation::PrefetchOffByOne));
     let mut runs = (2..20).map(Plan::draw).map(|plan| (run(&plan), plan));
-    let (outcome, plan) = runs.find(|(outcome, _)| outcome.violation.is_some()).expect("the bug shows");
+    let (outcome, plan) = runs
+        .find(|(outcome, _)| outcome.violation.is_some())
+        .expect("the bug shows");
     let text = shrink(&plan, (0..plan.faults().len()).collect(), outcome).to_string();
     assert!(text.contains("violated: prefetch_holds"), "{text}");
-    assert!(text.ends_with(&format!("--queues --seed {} --faults none", plan.seed())), "{text}");
+    assert!(
+        text.ends_with(&format!("--queues --seed {} --faults none", plan.seed())),
+        "{text}"
+    );
 }
 
 #[test]
@@ -107,12 +122,16 @@ fn known_bugs_of_the_queue_server_are_found() {
     for (bug, invariant) in KNOWN_BUGS {
         switch_on(Some(bug));
         let violation = |seed| run_and_trace(&Plan::draw(seed), false).violation;
-        let seed =
-            (1..=SEEDS_MAX).find(|seed| violation(*seed).is_some_and(|found| found.invariant == invariant));
+        let seed = (1..=SEEDS_MAX)
+            .find(|seed| violation(*seed).is_some_and(|found| found.invariant == invariant));
         let seed = seed.unwrap_or_else(|| panic!("{invariant} finds {bug:?} with no seed"));
         println!("{invariant} finds {bug:?} with seed {seed}");
         switch_on(None);
-        assert_eq!(violation(seed), None, "seed {seed} fails without {bug:?}, too");
+        assert_eq!(
+            violation(seed),
+            None,
+            "seed {seed} fails without {bug:?}, too"
+        );
     }
 }
 
@@ -120,10 +139,16 @@ fn known_bugs_of_the_queue_server_are_found() {
 #[ignore = "runs some dozen seeds"]
 fn a_date_that_ignores_sleep_makes_delays_wrong_in_both_directions() {
     HostBug::switch_on(Some(HostBug::DateIgnoresSleep));
-    for wrong in ["but its delay is not over", "the phase Recover ends: 0 bytes are not committed, and"] {
+    for wrong in [
+        "but its delay is not over",
+        "the phase Recover ends: 0 bytes are not committed, and",
+    ] {
         let violation = |seed| run_and_trace(&Plan::draw(seed), false).violation;
-        let seed =
-            (1..=SEEDS_MAX).find(|seed| violation(*seed).is_some_and(|found| found.what.contains(wrong)));
-        println!("seed {}: {wrong}", seed.unwrap_or_else(|| panic!("no seed has: {wrong}")));
+        let seed = (1..=SEEDS_MAX)
+            .find(|seed| violation(*seed).is_some_and(|found| found.what.contains(wrong)));
+        println!(
+            "seed {}: {wrong}",
+            seed.unwrap_or_else(|| panic!("no seed has: {wrong}"))
+        );
     }
 }

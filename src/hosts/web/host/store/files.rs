@@ -37,7 +37,10 @@ impl Files for BrokerFiles {
     fn list(&mut self) -> Result<Vec<(FileId, u64)>, IoError> {
         let list = self.js_list().map_err(io_error)?;
         let list = Vec::<(u32, f64)>::from_js(&list).map_err(|misfit| io_error(misfit.into()))?;
-        Ok(list.into_iter().map(|(file, size)| (FileId(file), size as u64)).collect())
+        Ok(list
+            .into_iter()
+            .map(|(file, size)| (FileId(file), size as u64))
+            .collect())
     }
 
     fn read(&mut self, file: FileId, at: u64, into: &mut [u8]) -> Result<(), IoError> {

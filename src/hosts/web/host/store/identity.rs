@@ -18,7 +18,11 @@ pub fn check(config: &JsValue, opened: &Opened) -> Result<Option<IoOp>, IoError>
     let cluster: String = field(config, "clusterId").unwrap_or_default();
     let own = format!("broker {broker} of cluster {cluster}");
     match opened.meta.get(KEY) {
-        None => Ok(Some(IoOp::WriteMeta { key: KEY.to_owned(), value: Bytes::from(own), flush: false })),
+        None => Ok(Some(IoOp::WriteMeta {
+            key: KEY.to_owned(),
+            value: Bytes::from(own),
+            flush: false,
+        })),
         Some(stored) if *stored == own => Ok(None),
         Some(stored) => Err(IoError::Other(format!(
             "its folder belongs to {}, not to {own}; the files stay as they are",

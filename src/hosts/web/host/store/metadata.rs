@@ -19,22 +19,32 @@ pub struct StoredMetadata {
 impl StoredMetadata {
     pub fn note(&mut self, log: LogId, chunks: &[Chunk]) {
         match log {
-            LogId::METADATA => self.log.extend(chunks.iter().map(|chunk| chunk.bytes.clone())),
-            LogId::SNAPSHOTS => chunks.iter().for_each(|chunk| self.snapshot.extend_from_slice(&chunk.bytes)),
+            LogId::METADATA => self
+                .log
+                .extend(chunks.iter().map(|chunk| chunk.bytes.clone())),
+            LogId::SNAPSHOTS => chunks
+                .iter()
+                .for_each(|chunk| self.snapshot.extend_from_slice(&chunk.bytes)),
             _ => {}
         }
     }
 
     /// True if the log has a fault, or has never heard of a stored topic. Only the latter shows that its last rows are lost.
     pub fn is_damaged(&self, opened: &Opened) -> bool {
-        let topics =
-            opened.logs.iter().filter(|(log, found)| log.topic_id != TopicId::METADATA && found.has_rows());
-        let mut unknown: SortedSet<[u8; 16]> = topics.map(|(log, _)| *log.topic_id.0.as_bytes()).collect();
+        let topics = opened
+            .logs
+            .iter()
+            .filter(|(log, found)| log.topic_id != TopicId::METADATA && found.has_rows());
+        let mut unknown: SortedSet<[u8; 16]> =
+            topics.map(|(log, _)| *log.topic_id.0.as_bytes()).collect();
         // The first two bytes rule out nearly every position.
         let prefix = |id: &[u8]| usize::from(u16::from_be_bytes([id[0], id[1]]));
         let mut prefixes = vec![false; 1 << 16];
         unknown.iter().for_each(|id| prefixes[prefix(id)] = true);
-        for bytes in [&self.snapshot[..]].into_iter().chain(self.log.iter().map(|bytes| &bytes[..])) {
+        for bytes in [&self.snapshot[..]]
+            .into_iter()
+            .chain(self.log.iter().map(|bytes| &bytes[..]))
+        {
             if unknown.is_empty() {
                 break;
             }
@@ -42,6 +52,10 @@ impl StoredMetadata {
                 unknown.remove(id);
             }
         }
-        !unknown.is_empty() || opened.logs.get(&LogId::METADATA).is_some_and(|log| log.has_fault())
+        !unknown.is_empty()
+            || opened
+                .logs
+                .get(&LogId::METADATA)
+                .is_some_and(|log| log.has_fault())
     }
 }

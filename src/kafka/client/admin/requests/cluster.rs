@@ -4,11 +4,13 @@ use tabmq_base::config::METADATA_TOPIC;
 use tabmq_base::types::Uuid;
 use tabmq_protocol::Request;
 use tabmq_protocol::messages::describe_configs_request::DescribeConfigsResource;
-use tabmq_protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
+use tabmq_protocol::messages::incremental_alter_configs_request::{
+    AlterConfigsResource, AlterableConfig,
+};
 use tabmq_protocol::messages::{
-    self, AddRaftVoterRequest, DescribeConfigsRequest, DescribeQuorumRequest, IncrementalAlterConfigsRequest,
-    ListConfigResourcesRequest, RemoveRaftVoterRequest, UnregisterBrokerRequest, add_raft_voter_request,
-    describe_quorum_request,
+    self, AddRaftVoterRequest, DescribeConfigsRequest, DescribeQuorumRequest,
+    IncrementalAlterConfigsRequest, ListConfigResourcesRequest, RemoveRaftVoterRequest,
+    UnregisterBrokerRequest, add_raft_voter_request, describe_quorum_request,
 };
 
 use super::{PATIENCE_MS, text};
@@ -29,7 +31,10 @@ pub(super) fn describe_configs(resources: &[(i8, String)]) -> Request {
         .into()
 }
 
-pub(super) fn alter_configs(resources: &[(i8, String, Vec<ConfigChange>)], validate_only: bool) -> Request {
+pub(super) fn alter_configs(
+    resources: &[(i8, String, Vec<ConfigChange>)],
+    validate_only: bool,
+) -> Request {
     let resources = resources.iter().map(|(kind, name, configs)| {
         let configs = configs.iter().map(|(name, value)| {
             AlterableConfig::default()
@@ -49,11 +54,15 @@ pub(super) fn alter_configs(resources: &[(i8, String, Vec<ConfigChange>)], valid
 }
 
 pub(super) fn unregister_broker(id: i32) -> Request {
-    UnregisterBrokerRequest::default().with_broker_id(messages::BrokerId(id)).into()
+    UnregisterBrokerRequest::default()
+        .with_broker_id(messages::BrokerId(id))
+        .into()
 }
 
 pub(super) fn list_config_resources(kind: i8) -> Request {
-    ListConfigResourcesRequest::default().with_resource_types(vec![kind]).into()
+    ListConfigResourcesRequest::default()
+        .with_resource_types(vec![kind])
+        .into()
 }
 
 pub(super) fn describe_quorum() -> Request {
@@ -61,7 +70,9 @@ pub(super) fn describe_quorum() -> Request {
     let topic = describe_quorum_request::TopicData::default()
         .with_topic_name(wire_topic(METADATA_TOPIC))
         .with_partitions(vec![partition]);
-    DescribeQuorumRequest::default().with_topics(vec![topic]).into()
+    DescribeQuorumRequest::default()
+        .with_topics(vec![topic])
+        .into()
 }
 
 pub(super) fn add_voter(id: i32, directory: Uuid, host: &str, port: u16) -> Request {

@@ -13,8 +13,8 @@ use tabmq_protocol::messages::offset_commit_request::{
 use tabmq_protocol::messages::offset_fetch_request::OffsetFetchRequestTopic;
 use tabmq_protocol::messages::{
     self, AlterShareGroupOffsetsRequest, DeleteGroupsRequest, DeleteShareGroupOffsetsRequest,
-    DescribeGroupsRequest, DescribeShareGroupOffsetsRequest, LeaveGroupRequest, OffsetCommitRequest,
-    OffsetFetchRequest, ShareGroupHeartbeatRequest,
+    DescribeGroupsRequest, DescribeShareGroupOffsetsRequest, LeaveGroupRequest,
+    OffsetCommitRequest, OffsetFetchRequest, ShareGroupHeartbeatRequest,
 };
 
 use super::text;
@@ -34,14 +34,19 @@ pub(super) fn fetch_offsets(group: &str, topics: Option<&[(String, Vec<i32>)]>) 
         });
         asked.collect()
     });
-    OffsetFetchRequest::default().with_group_id(messages::GroupId(text(group))).with_topics(topics).into()
+    OffsetFetchRequest::default()
+        .with_group_id(messages::GroupId(text(group)))
+        .with_topics(topics)
+        .into()
 }
 
 pub(super) fn fetch_share_offsets(group: &str) -> Request {
     let group = DescribeShareGroupOffsetsRequestGroup::default()
         .with_group_id(messages::GroupId(text(group)))
         .with_topics(None);
-    DescribeShareGroupOffsetsRequest::default().with_groups(vec![group]).into()
+    DescribeShareGroupOffsetsRequest::default()
+        .with_groups(vec![group])
+        .into()
 }
 
 pub(super) fn set_share_offsets(group: &str, topic: &str, partitions: &[(i32, i64)]) -> Request {
@@ -60,9 +65,9 @@ pub(super) fn set_share_offsets(group: &str, topic: &str, partitions: &[(i32, i6
 }
 
 pub(super) fn delete_share_offsets(group: &str, topics: &[String]) -> Request {
-    let topics = topics
-        .iter()
-        .map(|topic| DeleteShareGroupOffsetsRequestTopic::default().with_topic_name(wire_topic(topic)));
+    let topics = topics.iter().map(|topic| {
+        DeleteShareGroupOffsetsRequestTopic::default().with_topic_name(wire_topic(topic))
+    });
     DeleteShareGroupOffsetsRequest::default()
         .with_group_id(messages::GroupId(text(group)))
         .with_topics(topics.collect())
@@ -70,12 +75,18 @@ pub(super) fn delete_share_offsets(group: &str, topics: &[String]) -> Request {
 }
 
 pub(super) fn set_offsets(group: &str, topic: &str, partitions: &[(i32, i64)]) -> Request {
-    let partitions: Vec<_> =
-        partitions.iter().map(|&(partition, offset)| (partition, offset, None)).collect();
+    let partitions: Vec<_> = partitions
+        .iter()
+        .map(|&(partition, offset)| (partition, offset, None))
+        .collect();
     commit_offsets(group, topic, &partitions)
 }
 
-pub(super) fn commit_offsets(group: &str, topic: &str, partitions: &[(i32, i64, Option<String>)]) -> Request {
+pub(super) fn commit_offsets(
+    group: &str,
+    topic: &str,
+    partitions: &[(i32, i64, Option<String>)],
+) -> Request {
     let offsets = partitions.iter().map(|(partition, offset, metadata)| {
         OffsetCommitRequestPartition::default()
             .with_partition_index(*partition)
@@ -83,8 +94,9 @@ pub(super) fn commit_offsets(group: &str, topic: &str, partitions: &[(i32, i64, 
             .with_committed_leader_epoch(-1)
             .with_committed_metadata(Some(text(metadata.as_deref().unwrap_or_default())))
     });
-    let topic =
-        OffsetCommitRequestTopic::default().with_name(wire_topic(topic)).with_partitions(offsets.collect());
+    let topic = OffsetCommitRequestTopic::default()
+        .with_name(wire_topic(topic))
+        .with_partitions(offsets.collect());
     OffsetCommitRequest::default()
         .with_group_id(messages::GroupId(text(group)))
         .with_generation_id_or_member_epoch(-1)
@@ -94,20 +106,29 @@ pub(super) fn commit_offsets(group: &str, topic: &str, partitions: &[(i32, i64, 
 
 pub(super) fn describe(groups: &[String]) -> Request {
     let groups = groups.iter().map(|group| messages::GroupId(text(group)));
-    DescribeGroupsRequest::default().with_groups(groups.collect()).into()
+    DescribeGroupsRequest::default()
+        .with_groups(groups.collect())
+        .into()
 }
 
 pub(super) fn delete(groups: &[String]) -> Request {
     let groups = groups.iter().map(|group| messages::GroupId(text(group)));
-    DeleteGroupsRequest::default().with_groups_names(groups.collect()).into()
+    DeleteGroupsRequest::default()
+        .with_groups_names(groups.collect())
+        .into()
 }
 
 pub(super) fn remove_members(group: &str, members: &[String], reason: &str) -> Request {
     // Before version 3, a request names one member.
-    let first = members.first().map(|member| text(member)).unwrap_or_default();
-    let members = members
-        .iter()
-        .map(|member| MemberIdentity::default().with_member_id(text(member)).with_reason(Some(text(reason))));
+    let first = members
+        .first()
+        .map(|member| text(member))
+        .unwrap_or_default();
+    let members = members.iter().map(|member| {
+        MemberIdentity::default()
+            .with_member_id(text(member))
+            .with_reason(Some(text(reason)))
+    });
     LeaveGroupRequest::default()
         .with_group_id(messages::GroupId(text(group)))
         .with_member_id(first)

@@ -10,7 +10,9 @@ use tabmq_protocol::messages::create_partitions_request::{
 use tabmq_protocol::messages::create_topics_request::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig,
 };
-use tabmq_protocol::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
+use tabmq_protocol::messages::delete_records_request::{
+    DeleteRecordsPartition, DeleteRecordsTopic,
+};
 use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
 use tabmq_protocol::messages::elect_leaders_request::TopicPartitions;
 use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
@@ -29,7 +31,9 @@ use crate::wire_topic;
 pub(super) fn create(topics: &[NewTopic], validate_only: bool) -> Request {
     let topics = topics.iter().map(|topic| {
         let configs = topic.configs.iter().map(|(name, value)| {
-            CreatableTopicConfig::default().with_name(text(name)).with_value(Some(text(value)))
+            CreatableTopicConfig::default()
+                .with_name(text(name))
+                .with_value(Some(text(value)))
         });
         let assignments = topic.replicas.iter().map(|(partition, replicas)| {
             CreatableReplicaAssignment::default()
@@ -51,7 +55,9 @@ pub(super) fn create(topics: &[NewTopic], validate_only: bool) -> Request {
 }
 
 pub(super) fn delete(topics: &[String]) -> Request {
-    let states = topics.iter().map(|t| DeleteTopicState::default().with_name(Some(wire_topic(t))));
+    let states = topics
+        .iter()
+        .map(|t| DeleteTopicState::default().with_name(Some(wire_topic(t))));
     DeleteTopicsRequest::default()
         .with_topics(states.collect())
         // Before version 6.
@@ -80,16 +86,31 @@ pub(super) fn create_partitions(topics: &[NewPartitions], validate_only: bool) -
 
 pub(super) fn metadata(topics: Option<&[String]>) -> Request {
     let topics = topics.map(|topics| {
-        topics.iter().map(|t| MetadataRequestTopic::default().with_name(Some(wire_topic(t)))).collect()
+        topics
+            .iter()
+            .map(|t| MetadataRequestTopic::default().with_name(Some(wire_topic(t))))
+            .collect()
     });
-    MetadataRequest::default().with_topics(topics).with_allow_auto_topic_creation(false).into()
+    MetadataRequest::default()
+        .with_topics(topics)
+        .with_allow_auto_topic_creation(false)
+        .into()
 }
 
-pub(super) fn list_offsets(topic: &str, timestamp: i64, read_committed: bool, led: &[i32]) -> Request {
+pub(super) fn list_offsets(
+    topic: &str,
+    timestamp: i64,
+    read_committed: bool,
+    led: &[i32],
+) -> Request {
     let asked = led.iter().map(|partition| {
-        ListOffsetsPartition::default().with_partition_index(*partition).with_timestamp(timestamp)
+        ListOffsetsPartition::default()
+            .with_partition_index(*partition)
+            .with_timestamp(timestamp)
     });
-    let topic = ListOffsetsTopic::default().with_name(wire_topic(topic)).with_partitions(asked.collect());
+    let topic = ListOffsetsTopic::default()
+        .with_name(wire_topic(topic))
+        .with_partitions(asked.collect());
     ListOffsetsRequest::default()
         .with_isolation_level(i8::from(read_committed))
         .with_replica_id(messages::BrokerId(-1))
@@ -98,12 +119,21 @@ pub(super) fn list_offsets(topic: &str, timestamp: i64, read_committed: bool, le
 }
 
 pub(super) fn delete_records(topic: &str, wanted: &[(i32, i64)], led: &[i32]) -> Request {
-    let wanted = wanted.iter().filter(|(partition, _)| led.contains(partition));
+    let wanted = wanted
+        .iter()
+        .filter(|(partition, _)| led.contains(partition));
     let asked = wanted.map(|(partition, offset)| {
-        DeleteRecordsPartition::default().with_partition_index(*partition).with_offset(*offset)
+        DeleteRecordsPartition::default()
+            .with_partition_index(*partition)
+            .with_offset(*offset)
     });
-    let topic = DeleteRecordsTopic::default().with_name(wire_topic(topic)).with_partitions(asked.collect());
-    DeleteRecordsRequest::default().with_topics(vec![topic]).with_timeout_ms(PATIENCE_MS).into()
+    let topic = DeleteRecordsTopic::default()
+        .with_name(wire_topic(topic))
+        .with_partitions(asked.collect());
+    DeleteRecordsRequest::default()
+        .with_topics(vec![topic])
+        .with_timeout_ms(PATIENCE_MS)
+        .into()
 }
 
 pub(super) fn alter_reassignments(topics: &[(String, Vec<NewReplicas>)]) -> Request {
@@ -114,7 +144,9 @@ pub(super) fn alter_reassignments(topics: &[(String, Vec<NewReplicas>)]) -> Requ
                 .with_partition_index(*partition)
                 .with_replicas(replicas.as_ref().map(ids))
         });
-        ReassignableTopic::default().with_name(wire_topic(topic)).with_partitions(partitions.collect())
+        ReassignableTopic::default()
+            .with_name(wire_topic(topic))
+            .with_partitions(partitions.collect())
     });
     AlterPartitionReassignmentsRequest::default()
         .with_topics(topics.collect())
@@ -131,13 +163,18 @@ pub(super) fn list_reassignments(topics: Option<&[(String, Vec<i32>)]>) -> Reque
         });
         asked.collect()
     });
-    ListPartitionReassignmentsRequest::default().with_topics(topics).with_timeout_ms(PATIENCE_MS).into()
+    ListPartitionReassignmentsRequest::default()
+        .with_topics(topics)
+        .with_timeout_ms(PATIENCE_MS)
+        .into()
 }
 
 pub(super) fn elect_leaders(unclean: bool, partitions: Option<&[(String, Vec<i32>)]>) -> Request {
     let asked = partitions.map(|topics| {
         let asked = topics.iter().map(|(topic, partitions)| {
-            TopicPartitions::default().with_topic(wire_topic(topic)).with_partitions(partitions.clone())
+            TopicPartitions::default()
+                .with_topic(wire_topic(topic))
+                .with_partitions(partitions.clone())
         });
         asked.collect()
     });

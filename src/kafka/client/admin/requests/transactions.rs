@@ -1,7 +1,9 @@
 //! The requests about transactions and producers.
 
 use tabmq_protocol::Request;
-use tabmq_protocol::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
+use tabmq_protocol::messages::write_txn_markers_request::{
+    WritableTxnMarker, WritableTxnMarkerTopic,
+};
 use tabmq_protocol::messages::{
     self, DescribeProducersRequest, DescribeTransactionsRequest, InitProducerIdRequest,
     ListTransactionsRequest, WriteTxnMarkersRequest, describe_producers_request,
@@ -12,7 +14,10 @@ use crate::admin::calls::{HangingTransaction, TransactionFilter};
 use crate::wire_topic;
 
 pub(super) fn list(filter: &TransactionFilter) -> Request {
-    let producers = filter.producer_ids.iter().map(|id| messages::ProducerId(*id));
+    let producers = filter
+        .producer_ids
+        .iter()
+        .map(|id| messages::ProducerId(*id));
     ListTransactionsRequest::default()
         .with_state_filters(filter.states.iter().map(|state| text(state)).collect())
         .with_producer_id_filters(producers.collect())
@@ -22,14 +27,18 @@ pub(super) fn list(filter: &TransactionFilter) -> Request {
 }
 
 pub(super) fn describe(id: &str) -> Request {
-    DescribeTransactionsRequest::default().with_transactional_ids(vec![text(id).into()]).into()
+    DescribeTransactionsRequest::default()
+        .with_transactional_ids(vec![text(id).into()])
+        .into()
 }
 
 pub(super) fn describe_producers(topic: &str, led: &[i32]) -> Request {
     let topic = describe_producers_request::TopicRequest::default()
         .with_name(wire_topic(topic))
         .with_partition_indexes(led.to_vec());
-    DescribeProducersRequest::default().with_topics(vec![topic]).into()
+    DescribeProducersRequest::default()
+        .with_topics(vec![topic])
+        .into()
 }
 
 pub(super) fn abort(txn: &HangingTransaction) -> Request {
@@ -42,7 +51,9 @@ pub(super) fn abort(txn: &HangingTransaction) -> Request {
         .with_coordinator_epoch(txn.coordinator_epoch)
         .with_transaction_result(false)
         .with_topics(vec![topic]);
-    WriteTxnMarkersRequest::default().with_markers(vec![marker]).into()
+    WriteTxnMarkersRequest::default()
+        .with_markers(vec![marker])
+        .into()
 }
 
 /// As in Kafka, a new producer with the same id aborts the transaction of the last one.

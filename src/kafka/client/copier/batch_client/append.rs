@@ -7,7 +7,9 @@ use bytes::{Bytes, BytesMut};
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset};
 use tabmq_files::{is_producible, rewrite};
-use tabmq_protocol::batch::{BatchHeader, batches, set_base_offset, set_leader_epoch, set_producer};
+use tabmq_protocol::batch::{
+    BatchHeader, batches, set_base_offset, set_leader_epoch, set_producer,
+};
 use tabmq_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use tabmq_protocol::messages::{ProduceRequest, ProduceResponse};
 use tabmq_protocol::{ErrorCode, Response};
@@ -48,7 +50,9 @@ impl BatchClient {
         if self.identity.producer().is_none() {
             return;
         }
-        let Work::Append(append) = &mut task.work else { return };
+        let Work::Append(append) = &mut task.work else {
+            return;
+        };
         if append.recovering {
             if append.sent.iter().any(|sent| sent.tag.is_some()) {
                 return;
@@ -58,13 +62,17 @@ impl BatchClient {
         let place = (task.topic.clone(), task.partition);
         while append.sent.len() < append.in_flight_max {
             let rest = append.batches.get(append.taken..).unwrap_or_default();
-            let Some(found) = batches(rest).next() else { break };
+            let Some(found) = batches(rest).next() else {
+                break;
+            };
             let (header, range) = match found {
                 Ok(found) => found,
                 Err(error) => return task.refuse(now, &error),
             };
             append.taken += range.end;
-            let mut batch = append.batches.slice(append.taken - range.len()..append.taken);
+            let mut batch = append
+                .batches
+                .slice(append.taken - range.len()..append.taken);
             if !is_producible(&header) {
                 match rewrite(&batch) {
                     Ok(Some(rewritten)) => {
@@ -76,16 +84,27 @@ impl BatchClient {
                 }
             }
             let records = BatchHeader::parse(&batch).map_or(0, |header| header.record_count);
-            let producer = self.identity.number_batch(&place, header.base_offset, records);
+            let producer = self
+                .identity
+                .number_batch(&place, header.base_offset, records);
             let mut copy = BytesMut::from(batch.as_ref());
             // As in any producer's batch: the leader sets the base offset and the leader epoch.
             set_base_offset(&mut copy, Offset::ZERO);
             set_leader_epoch(&mut copy, LeaderEpoch(-1));
             set_producer(&mut copy, producer, self.identity.transaction().is_some());
             let bytes = copy.freeze();
-            append.sent.push_back(Sent { bytes, base: header.base_offset, tag: None, acked: false });
+            append.sent.push_back(Sent {
+                bytes,
+                base: header.base_offset,
+                tag: None,
+                acked: false,
+            });
         }
-        for sent in append.sent.iter_mut().filter(|sent| sent.tag.is_none() && !sent.acked) {
+        for sent in append
+            .sent
+            .iter_mut()
+            .filter(|sent| sent.tag.is_none() && !sent.acked)
+        {
             let data = PartitionProduceData::default()
                 .with_index(task.partition)
                 .with_records(Some(sent.bytes.clone()));
@@ -100,7 +119,14 @@ impl BatchClient {
             // The broker answers within its own timeout; this longer one is for a broker that does not answer at all.
             let timeout = self.request_timeout + Duration::from_millis(500);
             let version_max = self.identity.produce_version();
-            let tag = self.net.send(now, leader, Lane::Produce, body.into(), version_max, timeout);
+            let tag = self.net.send(
+                now,
+                leader,
+                Lane::Produce,
+                body.into(),
+                version_max,
+                timeout,
+            );
             sent.tag = Some(tag);
         }
     }
@@ -116,9 +142,14 @@ impl Append {
         let Some(index) = self.sent.iter().position(|sent| sent.tag == Some(tag)) else {
             return Ok(Progress::None);
         };
-        let Some(sent) = self.sent.get_mut(index) else { return Ok(Progress::None) };
+        let Some(sent) = self.sent.get_mut(index) else {
+            return Ok(Progress::None);
+        };
         sent.tag = None;
-        match result.map_err(|error| ClientError::from(&error)).and_then(|body| produced(&body, partition)) {
+        match result
+            .map_err(|error| ClientError::from(&error))
+            .and_then(|body| produced(&body, partition))
+        {
             Ok(base) => {
                 sent.acked = true;
                 self.in_flight_max = IN_FLIGHT_MAX;
@@ -131,7 +162,11 @@ impl Append {
                 let out_of_order = FailureKind::Protocol(ErrorCode::OutOfOrderSequenceNumber);
                 // An earlier batch was refused or lost, and is sent again first.
                 let follows = error.kind == out_of_order && index > 0;
-                if follows { Ok(Progress::None) } else { Err(error) }
+                if follows {
+                    Ok(Progress::None)
+                } else {
+                    Err(error)
+                }
             }
         }
     }
@@ -142,14 +177,17 @@ fn produced(body: &Response, partition: i32) -> Result<Option<Offset>, ClientErr
     let Response::Produce(ProduceResponse { responses, .. }) = body else {
         return Err(ClientError::from(&NetError::Undecodable));
     };
-    let mut all = responses.iter().flat_map(|topic| &topic.partition_responses);
+    let mut all = responses
+        .iter()
+        .flat_map(|topic| &topic.partition_responses);
     let data = all.find(|data| data.index == partition);
     let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
     match ErrorCode::try_from_code(data.error_code) {
         None => Ok((data.base_offset >= 0).then_some(Offset(data.base_offset))),
         Some(ErrorCode::DuplicateSequenceNumber) => Ok(None),
-        Some(error) => {
-            Err(ClientError::protocol(error, data.error_message.as_ref().map(|message| message.as_str())))
-        }
+        Some(error) => Err(ClientError::protocol(
+            error,
+            data.error_message.as_ref().map(|message| message.as_str()),
+        )),
     }
 }

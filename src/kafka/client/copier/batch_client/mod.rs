@@ -23,8 +23,8 @@ use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
 use super::super::net::{Backoff, Net, Pace, RETRY, Tag};
 use super::super::{
-    CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError, Outbox,
-    not_before,
+    CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError,
+    Outbox, not_before,
 };
 use super::calls::{BatchCall, BatchReply, Bound, CopierCall, CopierReply};
 use super::identity::Identity;
@@ -100,7 +100,9 @@ impl Client for BatchClient {
             self.on_result(now, tag, result);
         }
         for id in self.tasks.keys().copied().collect::<Vec<_>>() {
-            let Some(mut task) = self.tasks.remove(&id) else { continue };
+            let Some(mut task) = self.tasks.remove(&id) else {
+                continue;
+            };
             if task.deadline <= now {
                 let late = || {
                     ClientError::of(
@@ -132,9 +134,17 @@ impl Client for BatchClient {
 
 impl BatchClient {
     /// A copier whose calls fail when they make no progress for `patience`.
-    pub fn new(options: ClientOptions, patience: Duration, transactional_id: Option<String>) -> Self {
+    pub fn new(
+        options: ClientOptions,
+        patience: Duration,
+        transactional_id: Option<String>,
+    ) -> Self {
         let request_timeout = options.request_timeout.min(patience);
-        let mut net = Net::new(options.client_id.clone(), options.bootstrap.clone(), options.request_timeout);
+        let mut net = Net::new(
+            options.client_id.clone(),
+            options.bootstrap.clone(),
+            options.request_timeout,
+        );
         net.forbid_creation();
         Self {
             now: Instant::default(),
@@ -153,27 +163,58 @@ impl BatchClient {
         if self.closed && !matches!(call, BatchCall::Basic(CopierCall::Close)) {
             return self.out.reply(
                 id,
-                Err(ClientError::of(FailureKind::Closed, coded!("clientClosed", "The copier is closed."))),
+                Err(ClientError::of(
+                    FailureKind::Closed,
+                    coded!("clientClosed", "The copier is closed."),
+                )),
             );
         }
         let mut allowed = self.patience;
         let expects_topic = !matches!(call, BatchCall::Basic(_)) || self.identity.numbers_by_offset;
         let (topic, partition, work) = match call {
-            BatchCall::Basic(CopierCall::Read { topic, partition, from, bytes_max, patience }) => {
+            BatchCall::Basic(CopierCall::Read {
+                topic,
+                partition,
+                from,
+                bytes_max,
+                patience,
+            }) => {
                 let bytes_max = bytes_max.map_or(FETCH_BYTES, |bytes| bytes.clamp(1, FETCH_BYTES));
                 allowed = patience.unwrap_or(allowed);
-                let read = Read { from, is_exact: from.is_some(), committed: None, bytes_max, asked: None };
+                let read = Read {
+                    from,
+                    is_exact: from.is_some(),
+                    committed: None,
+                    bytes_max,
+                    asked: None,
+                };
                 (topic, partition, Work::Read(read))
             }
-            BatchCall::ReadCommitted { topic, partition, offsets } => {
+            BatchCall::ReadCommitted {
+                topic,
+                partition,
+                offsets,
+            } => {
                 let (from, committed) = (Some(offsets.start), Some(offsets));
-                let read = Read { from, is_exact: false, committed, bytes_max: FETCH_BYTES, asked: None };
+                let read = Read {
+                    from,
+                    is_exact: false,
+                    committed,
+                    bytes_max: FETCH_BYTES,
+                    asked: None,
+                };
                 (topic, partition, Work::Read(read))
             }
-            BatchCall::ListOffset { topic, partition, bound } => {
-                (topic, partition, Work::ListOffset { bound, asked: None })
-            }
-            BatchCall::Basic(CopierCall::Append { topic, partition, batches }) => {
+            BatchCall::ListOffset {
+                topic,
+                partition,
+                bound,
+            } => (topic, partition, Work::ListOffset { bound, asked: None }),
+            BatchCall::Basic(CopierCall::Append {
+                topic,
+                partition,
+                batches,
+            }) => {
                 let append = Append {
                     batches,
                     taken: 0,
@@ -184,11 +225,19 @@ impl BatchClient {
                 };
                 (topic, partition, Work::Append(append))
             }
-            BatchCall::Basic(CopierCall::End { topic, partition, commit }) => {
+            BatchCall::Basic(CopierCall::End {
+                topic,
+                partition,
+                commit,
+            }) => {
                 self.identity.end(commit);
                 (topic, partition, Work::End)
             }
-            BatchCall::Commit { group, topic, offsets } => {
+            BatchCall::Commit {
+                group,
+                topic,
+                offsets,
+            } => {
                 self.identity.commit_with(group, &topic, &offsets);
                 (topic, 0, Work::End)
             }
@@ -197,7 +246,13 @@ impl BatchClient {
                 (TopicName::from(""), 0, Work::Init)
             }
             BatchCall::Poll { topic, offsets } => {
-                return self.polls.begin(now, &mut self.net, id, (&topic, &offsets), self.request_timeout);
+                return self.polls.begin(
+                    now,
+                    &mut self.net,
+                    id,
+                    (&topic, &offsets),
+                    self.request_timeout,
+                );
             }
             BatchCall::Basic(CopierCall::Close) => return self.close(id),
         };
@@ -245,12 +300,17 @@ impl BatchClient {
                     Work::Read(Read { asked, .. }) | Work::ListOffset { asked, .. } => {
                         asked.is_none().then_some(task.retry_at)
                     }
-                    Work::Append(append) if self.identity.producer().is_some() => {
-                        append.sent.iter().all(|sent| sent.tag.is_none()).then_some(task.retry_at)
-                    }
+                    Work::Append(append) if self.identity.producer().is_some() => append
+                        .sent
+                        .iter()
+                        .all(|sent| sent.tag.is_none())
+                        .then_some(task.retry_at),
                     Work::Append(_) | Work::Init | Work::End => self.identity.next_deadline(),
                 };
-                earliest(next, Some(retry.map_or(task.deadline, |at| at.min(task.deadline))))
+                earliest(
+                    next,
+                    Some(retry.map_or(task.deadline, |at| at.min(task.deadline))),
+                )
             },
         )
     }
@@ -266,14 +326,21 @@ impl BatchClient {
                 if (append.sent.is_empty() && append.taken == append.batches.len())
                     || (self.identity.numbers_by_offset && !append.offsets_kept) =>
             {
-                return Some(BatchReply::Basic(CopierReply::Appended { offsets_kept: append.offsets_kept }));
+                return Some(BatchReply::Basic(CopierReply::Appended {
+                    offsets_kept: append.offsets_kept,
+                }));
             }
             _ if self.identity.producer().is_none() => {
                 self.identity.act(now, &mut self.net);
                 return None;
             }
             Work::Append(_) => {}
-            Work::Init => return self.identity.producer().map(|(id, epoch)| BatchReply::Producer(id, epoch)),
+            Work::Init => {
+                return self
+                    .identity
+                    .producer()
+                    .map(|(id, epoch)| BatchReply::Producer(id, epoch));
+            }
             Work::End => return Some(DONE),
         }
         let leader = self.net.leader(&task.topic, task.partition);
@@ -297,7 +364,8 @@ impl BatchClient {
             Work::Read(Read { asked: Some(_), .. }) | Work::ListOffset { asked: Some(_), .. } => {}
             Work::Init | Work::End => {}
             Work::ListOffset { bound, asked } => {
-                *asked = Some(self.send_list_offsets(now, leader, &task.topic, task.partition, *bound));
+                *asked =
+                    Some(self.send_list_offsets(now, leader, &task.topic, task.partition, *bound));
             }
             Work::Read(read) => {
                 let (topic, partition) = (&task.topic, task.partition);
@@ -320,7 +388,12 @@ impl BatchClient {
             Work::Append(append) => append.sent.iter().any(|sent| sent.tag == Some(tag)),
             Work::Init | Work::End => false,
         };
-        let Some(id) = self.tasks.iter().find(|(_, task)| waits(task)).map(|(id, _)| *id) else {
+        let Some(id) = self
+            .tasks
+            .iter()
+            .find(|(_, task)| waits(task))
+            .map(|(id, _)| *id)
+        else {
             if let Some(error) = self.identity.on_response(now, &mut self.net, tag, result) {
                 for task in self.tasks.values_mut() {
                     (task.deadline, task.last_error) = (now, Some(error.clone()));
@@ -328,7 +401,9 @@ impl BatchClient {
             }
             return;
         };
-        let Some(mut task) = self.tasks.remove(&id) else { return };
+        let Some(mut task) = self.tasks.remove(&id) else {
+            return;
+        };
         let fatal = self.net.fatal(&result);
         match fatal.map_or_else(|| task.take_result(tag, result), Err) {
             // The read has found its start.
@@ -343,7 +418,8 @@ impl BatchClient {
             Ok(Progress::Done(reply)) => return self.out.reply(id, Ok(reply)),
             // Damaged records stay damaged, and queues wait while their journal is exported.
             Err(error)
-                if error.retriable() && error.kind != FailureKind::Protocol(ErrorCode::CorruptMessage) =>
+                if error.retriable()
+                    && error.kind != FailureKind::Protocol(ErrorCode::CorruptMessage) =>
             {
                 task.retry_at = task.backoff.retry_at(now, Pace::REQUEST, self.net.salt());
                 task.failed(now, error);
@@ -353,7 +429,10 @@ impl BatchClient {
                 self.net.refresh(now);
             }
             Err(error) => {
-                return self.out.reply(id, Err(task.locate(self.identity.name_in(error.to(tag.api)))));
+                return self.out.reply(
+                    id,
+                    Err(task.locate(self.identity.name_in(error.to(tag.api)))),
+                );
             }
         }
         self.tasks.insert(id, task);
@@ -390,18 +469,26 @@ impl Task {
     /// The caller has checked the batches, so an unreadable one is an error of the call.
     fn refuse(&mut self, now: Instant, error: &BatchError) {
         self.deadline = now;
-        self.last_error = Some(ClientError::new(FailureKind::Invalid, format!("batches: {error}")));
+        self.last_error = Some(ClientError::new(
+            FailureKind::Invalid,
+            format!("batches: {error}"),
+        ));
     }
 
-    fn take_result(&mut self, tag: Tag, result: Result<Response, NetError>) -> Result<Progress, ClientError> {
+    fn take_result(
+        &mut self,
+        tag: Tag,
+        result: Result<Response, NetError>,
+    ) -> Result<Progress, ClientError> {
         match &mut self.work {
             Work::Read(read) => read.take_result(self.partition, result),
             Work::ListOffset { asked, .. } => {
                 *asked = None;
                 match result.map_err(|error| ClientError::from(&error))? {
-                    Response::ListOffsets(body) => {
-                        Ok(Progress::Done(BatchReply::Offset(listed(&body, self.partition)?)))
-                    }
+                    Response::ListOffsets(body) => Ok(Progress::Done(BatchReply::Offset(listed(
+                        &body,
+                        self.partition,
+                    )?))),
                     _ => Err(ClientError::from(&NetError::Undecodable)),
                 }
             }

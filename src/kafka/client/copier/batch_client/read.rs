@@ -9,7 +9,9 @@ use tabmq_protocol::batch::batches;
 use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
 use tabmq_protocol::messages::fetch_response::PartitionData;
 use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use tabmq_protocol::messages::{self, FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse};
+use tabmq_protocol::messages::{
+    self, FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse,
+};
 use tabmq_protocol::{Aborted, ErrorCode, Response};
 
 use super::{BatchClient, Progress};
@@ -44,15 +46,23 @@ impl BatchClient {
         partition: i32,
         bound: Bound,
     ) -> Tag {
-        let timestamp = if bound == Bound::LogStart { EARLIEST } else { LATEST };
-        let asked = ListOffsetsPartition::default().with_partition_index(partition).with_timestamp(timestamp);
-        let topic =
-            ListOffsetsTopic::default().with_name(wire_topic(topic.as_str())).with_partitions(vec![asked]);
+        let timestamp = if bound == Bound::LogStart {
+            EARLIEST
+        } else {
+            LATEST
+        };
+        let asked = ListOffsetsPartition::default()
+            .with_partition_index(partition)
+            .with_timestamp(timestamp);
+        let topic = ListOffsetsTopic::default()
+            .with_name(wire_topic(topic.as_str()))
+            .with_partitions(vec![asked]);
         let body = ListOffsetsRequest::default()
             .with_replica_id(messages::BrokerId(-1))
             .with_isolation_level((bound == Bound::LastStable).into())
             .with_topics(vec![topic]);
-        self.net.send(now, to, Lane::Meta, body.into(), 10, self.request_timeout)
+        self.net
+            .send(now, to, Lane::Meta, body.into(), 10, self.request_timeout)
     }
 
     pub(super) fn send_fetch(
@@ -69,7 +79,9 @@ impl BatchClient {
             .with_partition(partition)
             .with_fetch_offset(from.0)
             .with_partition_max_bytes(bytes_max);
-        let topic = FetchTopic::default().with_topic(wire_topic(topic.as_str())).with_partitions(vec![asked]);
+        let topic = FetchTopic::default()
+            .with_topic(wire_topic(topic.as_str()))
+            .with_partitions(vec![asked]);
         let body = FetchRequest::default()
             .with_max_wait_ms(FETCH_WAIT.as_millis() as i32)
             .with_min_bytes(1)
@@ -77,7 +89,14 @@ impl BatchClient {
             .with_max_bytes(bytes_max)
             .with_session_epoch(-1)
             .with_topics(vec![topic]);
-        self.net.send(now, to, Lane::Fetch, body.into(), FETCH_VERSION_MAX, self.request_timeout)
+        self.net.send(
+            now,
+            to,
+            Lane::Fetch,
+            body.into(),
+            FETCH_VERSION_MAX,
+            self.request_timeout,
+        )
     }
 }
 
@@ -92,7 +111,11 @@ impl Read {
         match result.map_err(|error| ClientError::from(&error))? {
             Response::ListOffsets(body) => {
                 let start = listed(&body, partition)?;
-                if self.committed.as_ref().is_some_and(|wanted| start <= wanted.start) {
+                if self
+                    .committed
+                    .as_ref()
+                    .is_some_and(|wanted| start <= wanted.start)
+                {
                     return Err(ClientError::protocol(OUT_OF_RANGE, None));
                 }
                 self.from = Some(start);
@@ -101,7 +124,9 @@ impl Read {
             Response::Fetch(body) => match fetched(body, partition) {
                 Ok(data) => self.take_batches(data),
                 // The log start offset has moved.
-                Err(error) if error.kind == FailureKind::Protocol(OUT_OF_RANGE) && !self.is_exact => {
+                Err(error)
+                    if error.kind == FailureKind::Protocol(OUT_OF_RANGE) && !self.is_exact =>
+                {
                     self.from = None;
                     Ok(Progress::None)
                 }
@@ -113,7 +138,10 @@ impl Read {
 
     /// The batches of a response, or a request for more bytes if no batch was complete.
     fn take_batches(&mut self, data: PartitionData) -> Result<Progress, ClientError> {
-        let (bytes, from) = (data.records.unwrap_or_default(), self.from.unwrap_or(Offset::ZERO));
+        let (bytes, from) = (
+            data.records.unwrap_or_default(),
+            self.from.unwrap_or(Offset::ZERO),
+        );
         let high_watermark = Offset(data.high_watermark);
         let first = batches(&bytes).next();
         if let Some(Range { end, .. }) = self.committed {
@@ -124,7 +152,12 @@ impl Read {
                 return Ok(Progress::Done(BatchReply::Committed(committed)));
             }
         } else if first.as_ref().is_some_and(Result::is_ok) || high_watermark <= from {
-            let read = ReadBatches { bytes, from, log_start: Offset(data.log_start_offset), high_watermark };
+            let read = ReadBatches {
+                bytes,
+                from,
+                log_start: Offset(data.log_start_offset),
+                high_watermark,
+            };
             return Ok(Progress::Done(BatchReply::Basic(CopierReply::Read(read))));
         }
         if first.is_some() {
@@ -148,7 +181,10 @@ fn fetched(body: FetchResponse, partition: i32) -> Result<PartitionData, ClientE
     if let Some(error) = ErrorCode::try_from_code(body.error_code) {
         return Err(ClientError::protocol(error, None));
     }
-    let mut all = body.responses.into_iter().flat_map(|topic| topic.partitions);
+    let mut all = body
+        .responses
+        .into_iter()
+        .flat_map(|topic| topic.partitions);
     let data = all.find(|data| data.partition_index == partition);
     let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
     match ErrorCode::try_from_code(data.error_code) {

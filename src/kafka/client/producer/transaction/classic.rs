@@ -25,7 +25,11 @@ pub(super) enum Participant {
 
 impl Participant {
     pub fn partition(&self) -> Option<&Place> {
-        if let Self::Partition(place) = self { Some(place) } else { None }
+        if let Self::Partition(place) = self {
+            Some(place)
+        } else {
+            None
+        }
     }
 }
 

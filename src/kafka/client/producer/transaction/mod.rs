@@ -97,7 +97,8 @@ pub(super) struct Transactions {
 
 impl Transactions {
     pub(super) fn new(options: TransactionalOptions, request_timeout: Duration) -> Self {
-        let coordinator = Coordinator::new(KeyType::Transaction, options.id.clone(), request_timeout);
+        let coordinator =
+            Coordinator::new(KeyType::Transaction, options.id.clone(), request_timeout);
         Self {
             options,
             coordinator,
@@ -127,12 +128,18 @@ impl Transactions {
     }
 
     pub(super) fn protocol(&self) -> TransactionProtocol {
-        if self.classic.is_some() { TransactionProtocol::Classic } else { TransactionProtocol::V2 }
+        if self.classic.is_some() {
+            TransactionProtocol::Classic
+        } else {
+            TransactionProtocol::V2
+        }
     }
 
     /// True while the partition's batches must wait until it is added to the transaction.
     pub(super) fn lacks(&self, place: &Place) -> bool {
-        self.classic.as_ref().is_some_and(|classic| classic.lacks(&Participant::Partition(place.clone())))
+        self.classic
+            .as_ref()
+            .is_some_and(|classic| classic.lacks(&Participant::Partition(place.clone())))
     }
 
     /// A batch has failed that may still be on its way to the partition.
@@ -149,7 +156,10 @@ impl Transactions {
         }
         let open = self.phase == Phase::Open && self.ending.is_none() && !self.is_sealed;
         (!open).then(|| {
-            ClientError::of(FailureKind::Invalid, coded!("txnNone", "There is no open transaction."))
+            ClientError::of(
+                FailureKind::Invalid,
+                coded!("txnNone", "There is no open transaction."),
+            )
         })
     }
 
@@ -168,24 +178,38 @@ impl Transactions {
                     | ErrorCode::InvalidProducerIdMapping
             )
         );
-        let place = if fences { &mut self.fenced } else { &mut self.failed };
+        let place = if fences {
+            &mut self.fenced
+        } else {
+            &mut self.failed
+        };
         place.get_or_insert_with(|| error.clone());
     }
 
     pub(super) fn next_deadline(&self) -> Option<Instant> {
-        let calls = [self.beginning.map(|(_, at)| at), self.ending.map(|(_, _, at)| at)];
+        let calls = [
+            self.beginning.map(|(_, at)| at),
+            self.ending.map(|(_, _, at)| at),
+        ];
         let offsets = self
             .offsets
             .front()
             .map(|first| earliest(first.coordinator.next_deadline(), Some(first.deadline)));
-        let is_added = self.classic.as_ref().is_none_or(|classic| !classic.is_adding);
-        let is_idle = offsets.is_none() && calls == [None, None] && is_added && self.phase != Phase::Renewing;
+        let is_added = self
+            .classic
+            .as_ref()
+            .is_none_or(|classic| !classic.is_adding);
+        let is_idle =
+            offsets.is_none() && calls == [None, None] && is_added && self.phase != Phase::Renewing;
         if is_idle || self.fenced.is_some() {
             return None;
         }
         let retry = self.retry_at.filter(|_| self.asked.is_none());
         let find = self.coordinator.next_deadline();
-        calls.into_iter().chain([offsets.flatten(), retry, find]).fold(None, earliest)
+        calls
+            .into_iter()
+            .chain([offsets.flatten(), retry, find])
+            .fold(None, earliest)
     }
 }
 
@@ -227,8 +251,15 @@ impl Producer {
             return self.out.reply(call, Err(error));
         }
         txns.has_content |= txns.classic.is_none();
-        let coordinator = Coordinator::new(KeyType::Group, group, self.options.client.request_timeout);
-        txns.offsets.push_back(SendingOffsets { call, deadline, coordinator, member, offsets });
+        let coordinator =
+            Coordinator::new(KeyType::Group, group, self.options.client.request_timeout);
+        txns.offsets.push_back(SendingOffsets {
+            call,
+            deadline,
+            coordinator,
+            member,
+            offsets,
+        });
     }
 
     /// `ProducerCall::End`
@@ -273,9 +304,15 @@ impl Producer {
 }
 
 fn not_transactional() -> ClientError {
-    ClientError::of(FailureKind::Invalid, coded!("txnNoId", "The producer has no transactional id."))
+    ClientError::of(
+        FailureKind::Invalid,
+        coded!("txnNoId", "The producer has no transactional id."),
+    )
 }
 
 fn aborted() -> ClientError {
-    ClientError::of(FailureKind::Closed, coded!("txnAborted", "The transaction was aborted."))
+    ClientError::of(
+        FailureKind::Closed,
+        coded!("txnAborted", "The transaction was aborted."),
+    )
 }

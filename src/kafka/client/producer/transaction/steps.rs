@@ -22,22 +22,45 @@ impl Producer {
     pub(in super::super) fn turn_transaction(&mut self, now: Instant) {
         self.expire_transaction(now);
         self.fail_in_vain();
-        let Some(txns) = self.transactions.as_mut().filter(|txns| txns.fenced.is_none()) else { return };
+        let Some(txns) = self
+            .transactions
+            .as_mut()
+            .filter(|txns| txns.fenced.is_none())
+        else {
+            return;
+        };
         if txns.asked.is_some() || txns.retry_at.is_some_and(|at| at > now) {
             return;
         }
         txns.retry_at = None;
-        let Some(asked) = self.next_step() else { return };
-        let Some(txns) = &mut self.transactions else { return };
-        let (producer_id, epoch) = self.identity.map_or((-1, -1), |(id, epoch)| (id.0, epoch.0));
-        let body = txns.request(&asked, Writer { transactional_id: Some(txns.id()), producer_id, epoch });
+        let Some(asked) = self.next_step() else {
+            return;
+        };
+        let Some(txns) = &mut self.transactions else {
+            return;
+        };
+        let (producer_id, epoch) = self
+            .identity
+            .map_or((-1, -1), |(id, epoch)| (id.0, epoch.0));
+        let body = txns.request(
+            &asked,
+            Writer {
+                transactional_id: Some(txns.id()),
+                producer_id,
+                epoch,
+            },
+        );
         let version_max = version_max(txns.protocol(), body.key());
         let (lane, coordinator) = match txns.offsets.front_mut() {
             Some(sending) if asked == Asked::Offsets => (Lane::Group, &mut sending.coordinator),
             _ => (Lane::Meta, &mut txns.coordinator),
         };
         coordinator.find(now, &mut self.net);
-        let mut turn = Turn { now, net: &mut self.net, coordinator };
+        let mut turn = Turn {
+            now,
+            net: &mut self.net,
+            coordinator,
+        };
         if let Some(tag) = turn.ask(lane, body, version_max, self.options.client.request_timeout) {
             txns.has_content |= matches!(asked, Asked::Add(_));
             txns.is_sealed |= asked == Asked::End;
@@ -48,7 +71,9 @@ impl Producer {
     /// The request that is due. Steps that need none are done at once.
     fn next_step(&mut self) -> Option<Asked> {
         let partitions = self.partitions_to_add();
-        let led = partitions.into_iter().filter(|(topic, index)| self.net.leader(topic, *index).is_some());
+        let led = partitions
+            .into_iter()
+            .filter(|(topic, index)| self.net.leader(topic, *index).is_some());
         let partitions: Vec<Participant> = led.map(Participant::Partition).collect();
         let txns = self.transactions.as_mut()?;
         if let Some(classic) = &mut txns.classic {
@@ -67,12 +92,20 @@ impl Producer {
             Phase::Open if !partitions.is_empty() => Some(Asked::Add(partitions)),
             Phase::Open if !txns.offsets.is_empty() => {
                 let group = txns.group()?;
-                let lacks = txns.classic.as_ref().is_some_and(|classic| classic.lacks(&group));
-                Some(if lacks { Asked::Add(vec![group]) } else { Asked::Offsets })
+                let lacks = txns
+                    .classic
+                    .as_ref()
+                    .is_some_and(|classic| classic.lacks(&group));
+                Some(if lacks {
+                    Asked::Add(vec![group])
+                } else {
+                    Asked::Offsets
+                })
             }
             Phase::Open => {
-                let (call, commit, _) =
-                    txns.ending.filter(|_| self.sends.is_empty() && self.requests.is_empty())?;
+                let (call, commit, _) = txns
+                    .ending
+                    .filter(|_| self.sends.is_empty() && self.requests.is_empty())?;
                 if commit && let Some(error) = txns.failed.clone() {
                     txns.ending = None;
                     self.out.reply(call, Err(error));
@@ -94,56 +127,80 @@ impl Producer {
 
     /// The partitions whose batches wait until they are added to the transaction.
     fn partitions_to_add(&self) -> Vec<Place> {
-        let Some(txns) = &self.transactions else { return Vec::new() };
-        let waiting =
-            self.queues.iter().filter(|(place, queue)| !queue.batches.is_empty() && txns.lacks(place));
+        let Some(txns) = &self.transactions else {
+            return Vec::new();
+        };
+        let waiting = self
+            .queues
+            .iter()
+            .filter(|(place, queue)| !queue.batches.is_empty() && txns.lacks(place));
         waiting.map(|(place, _)| place.clone()).collect()
     }
 
     /// Fails what waits in vain, because the transaction has failed or the producer is fenced.
     fn fail_in_vain(&mut self) {
-        let Some(txns) = &mut self.transactions else { return };
-        let Some(error) = txns.fenced.clone().or_else(|| txns.failed.clone()) else { return };
+        let Some(txns) = &mut self.transactions else {
+            return;
+        };
+        let Some(error) = txns.fenced.clone().or_else(|| txns.failed.clone()) else {
+            return;
+        };
         if txns.fenced.is_some() {
             let begun = txns.beginning.take().map(|(call, _)| call);
             let offsets = txns.offsets.drain(..).map(|sending| sending.call);
             let calls: Vec<CallId> = begun.into_iter().chain(offsets).collect();
-            calls.into_iter().for_each(|call| self.out.reply(call, Err(error.clone())));
+            calls
+                .into_iter()
+                .for_each(|call| self.out.reply(call, Err(error.clone())));
             self.answer_end(Some(error.clone()));
         }
         // After a gap in the sequence numbers, no batch can be sent before the next epoch.
-        let in_vain =
-            if self.reset { self.queues.keys().cloned().collect() } else { self.partitions_to_add() };
+        let in_vain = if self.reset {
+            self.queues.keys().cloned().collect()
+        } else {
+            self.partitions_to_add()
+        };
         self.fail_unsent(in_vain, &error);
     }
 
     /// Answers `End`. An error does not count if the transaction has ended as the call wanted.
     fn answer_end(&mut self, error: Option<ClientError>) {
-        let Some(txns) = &mut self.transactions else { return };
+        let Some(txns) = &mut self.transactions else {
+            return;
+        };
         if let Some((call, ..)) = txns.ending.take() {
             let error = error.filter(|_| txns.phase == Phase::Open);
-            self.out.reply(call, error.map_or(Ok(ProducerReply::Ended), Err));
+            self.out
+                .reply(call, error.map_or(Ok(ProducerReply::Ended), Err));
         }
     }
 
     /// Fails the calls whose deadline has passed.
     fn expire_transaction(&mut self, now: Instant) {
-        let Some(txns) = &mut self.transactions else { return };
+        let Some(txns) = &mut self.transactions else {
+            return;
+        };
         let last_error = txns.last_error;
         let net = &self.net;
         let late = || match last_error {
             Some(error) => ClientError::protocol(error, None),
             None => ClientError::of(
                 FailureKind::Timeout,
-                coded!("txnLate", "The transaction coordinator did not answer in time."),
+                coded!(
+                    "txnLate",
+                    "The transaction coordinator did not answer in time."
+                ),
             )
             .after(net.last_error()),
         };
         if let Some((call, _)) = txns.beginning.take_if(|(_, at)| *at <= now) {
             self.out.reply(call, Err(late()));
         }
-        while let Some(call) =
-            txns.offsets.front().filter(|first| first.deadline <= now).map(|first| first.call)
+        while let Some(call) = txns
+            .offsets
+            .front()
+            .filter(|first| first.deadline <= now)
+            .map(|first| first.call)
         {
             txns.forget(|asked| *asked == Asked::Offsets);
             txns.offsets.pop_front();
@@ -165,8 +222,13 @@ impl Producer {
         tag: Tag,
         result: Result<Response, NetError>,
     ) -> Option<Result<Response, NetError>> {
-        let Some(txns) = &mut self.transactions else { return Some(result) };
-        let of_offsets = txns.offsets.front_mut().map(|sending| &mut sending.coordinator);
+        let Some(txns) = &mut self.transactions else {
+            return Some(result);
+        };
+        let of_offsets = txns
+            .offsets
+            .front_mut()
+            .map(|sending| &mut sending.coordinator);
         let of_offsets = of_offsets.filter(|coordinator| coordinator.finds(tag));
         let is_of_group = of_offsets.is_some();
         let finding = match of_offsets {
@@ -182,14 +244,21 @@ impl Producer {
             }
             return None;
         }
-        let Some((_, asked)) = txns.asked.take_if(|(asked, _)| *asked == tag) else { return Some(result) };
-        if result.as_ref().is_err_and(|error| *error != NetError::Unreachable) {
+        let Some((_, asked)) = txns.asked.take_if(|(asked, _)| *asked == tag) else {
+            return Some(result);
+        };
+        if result
+            .as_ref()
+            .is_err_and(|error| *error != NetError::Unreachable)
+        {
             txns.may_still_arrive(&asked);
         }
         // No request to add something has succeeded, so the coordinator may have nothing to abort.
         let is_empty = asked == Asked::End && txns.classic.as_ref().is_some_and(Classic::is_empty);
         let failure = failure_of(&self.net, tag.api, &result);
-        match failure.filter(|error| !(is_empty && error.code() == Some(ErrorCode::InvalidTxnState))) {
+        match failure
+            .filter(|error| !(is_empty && error.code() == Some(ErrorCode::InvalidTxnState)))
+        {
             None => self.transaction_answered(asked, result),
             Some(failure) => {
                 let failure = match (failure.code(), txns.offsets.front()) {
@@ -205,7 +274,9 @@ impl Producer {
     }
 
     fn transaction_answered(&mut self, asked: Asked, result: Result<Response, NetError>) {
-        let Some(txns) = &mut self.transactions else { return };
+        let Some(txns) = &mut self.transactions else {
+            return;
+        };
         txns.backoff = Backoff::default();
         match (asked, result, &mut txns.classic) {
             (Asked::Init, Ok(Response::InitProducerId(body)), classic) => {
@@ -236,7 +307,9 @@ impl Producer {
 
     fn begin_epoch(&mut self, id: i64, epoch: i16) {
         self.identity = Some((ProducerId(id), ProducerEpoch(epoch)));
-        self.queues.values_mut().for_each(|queue| queue.next_sequence = 0);
+        self.queues
+            .values_mut()
+            .for_each(|queue| queue.next_sequence = 0);
         self.idle.clear();
         self.reset = false;
     }
@@ -244,27 +317,53 @@ impl Producer {
     /// The outcome is decided. A new epoch is asked for at once: later, the request could abort the transaction of a
     /// newer producer with this id.
     fn transaction_ended(&mut self) {
-        let Some(txns) = self.transactions.as_mut().filter(|txns| txns.phase == Phase::Open) else { return };
-        let is_spoiled = txns.classic.as_mut().is_some_and(|classic| classic.end() || txns.failed.is_some());
-        let renews = txns.has_content && (is_spoiled || txns.protocol() != self.net.transaction_protocol());
-        (txns.has_content, txns.is_sealed, txns.failed, txns.last_error) = (false, false, None, None);
-        txns.phase = if renews { Phase::Renewing } else { Phase::Ready };
+        let Some(txns) = self
+            .transactions
+            .as_mut()
+            .filter(|txns| txns.phase == Phase::Open)
+        else {
+            return;
+        };
+        let is_spoiled = txns
+            .classic
+            .as_mut()
+            .is_some_and(|classic| classic.end() || txns.failed.is_some());
+        let renews =
+            txns.has_content && (is_spoiled || txns.protocol() != self.net.transaction_protocol());
+        (
+            txns.has_content,
+            txns.is_sealed,
+            txns.failed,
+            txns.last_error,
+        ) = (false, false, None, None);
+        txns.phase = if renews {
+            Phase::Renewing
+        } else {
+            Phase::Ready
+        };
         if !renews {
             self.answer_end(None);
         }
     }
 
     fn transaction_refused(&mut self, now: Instant, asked: Asked, failure: ClientError) {
-        let Some(txns) = &mut self.transactions else { return };
+        let Some(txns) = &mut self.transactions else {
+            return;
+        };
         let error = failure.code().unwrap_or(ErrorCode::UnsupportedVersion);
         txns.last_error = Some(error).filter(|error| error.is_retriable());
         let coordinator = match asked {
-            Asked::Offsets => txns.offsets.front_mut().map(|sending| &mut sending.coordinator),
+            Asked::Offsets => txns
+                .offsets
+                .front_mut()
+                .map(|sending| &mut sending.coordinator),
             _ => Some(&mut txns.coordinator),
         };
         let moved = matches!(
             error,
-            ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable | ErrorCode::NetworkException
+            ErrorCode::NotCoordinator
+                | ErrorCode::CoordinatorNotAvailable
+                | ErrorCode::NetworkException
         );
         if let Some(coordinator) = coordinator.filter(|_| moved) {
             coordinator.lost(now);
@@ -273,15 +372,20 @@ impl Producer {
         if is_unknown {
             self.net.refresh(now);
         }
-        let of_offsets =
-            asked == Asked::Offsets || txns.group().is_some_and(|one| asked == Asked::Add(vec![one]));
+        let of_offsets = asked == Asked::Offsets
+            || txns
+                .group()
+                .is_some_and(|one| asked == Asked::Add(vec![one]));
         // An abort must not wait for offsets that may never be accepted, or for a topic that is gone.
         let needless = (of_offsets && matches!(txns.ending, Some((_, false, _))))
             || (is_unknown && matches!(asked, Asked::Hold(_)));
         if !needless && error.is_retriable() {
             // The search for a coordinator has its own backoff.
-            let at =
-                if moved { now + RETRY } else { txns.backoff.retry_at(now, Pace::REQUEST, self.net.salt()) };
+            let at = if moved {
+                now + RETRY
+            } else {
+                txns.backoff.retry_at(now, Pace::REQUEST, self.net.salt())
+            };
             txns.retry_at = Some(at);
             return;
         }
@@ -317,7 +421,9 @@ impl Producer {
 impl Transactions {
     /// The group of the next offsets.
     fn group(&self) -> Option<Participant> {
-        Some(Participant::Group(self.offsets.front()?.coordinator.group_id()))
+        Some(Participant::Group(
+            self.offsets.front()?.coordinator.group_id(),
+        ))
     }
 
     /// Stops waiting for the response to such a request.
@@ -332,7 +438,9 @@ impl Transactions {
         let group = self.group().filter(|_| *asked == Asked::Offsets);
         if let Some(classic) = &mut self.classic {
             classic.has_stray_request = true;
-            group.into_iter().for_each(|group| classic.may_still_get(group));
+            group
+                .into_iter()
+                .for_each(|group| classic.may_still_get(group));
         }
     }
 
@@ -343,7 +451,8 @@ impl Transactions {
             Asked::Init => {
                 let is_held = self.classic.as_ref().is_some_and(Classic::is_held);
                 let epoch = writer.epoch.saturating_add(is_held.into());
-                let timeout_ms = i32::try_from(self.options.timeout.as_millis()).unwrap_or(i32::MAX);
+                let timeout_ms =
+                    i32::try_from(self.options.timeout.as_millis()).unwrap_or(i32::MAX);
                 return Writer { epoch, ..writer }.init(timeout_ms);
             }
             Asked::End => return writer.end(matches!(self.ending, Some((_, true, _)))),
@@ -353,7 +462,8 @@ impl Transactions {
                     .with_producer_id(messages::ProducerId(writer.producer_id))
                     .with_producer_epoch(writer.epoch);
                 if let Some(sending) = self.offsets.front() {
-                    let (member_id, generation) = sending.member.clone().unwrap_or((String::new(), -1));
+                    let (member_id, generation) =
+                        sending.member.clone().unwrap_or((String::new(), -1));
                     body = body
                         .with_group_id(sending.coordinator.group_id())
                         .with_member_id(StrBytes::from_string(member_id))

@@ -14,15 +14,26 @@ impl Sessions {
     /// Decodes acquired records for the host, up to `DECODED_BYTES_MAX`. Those that this client can't read are released for
     /// others. False if there were none to decode.
     pub fn decode(&mut self, now: Instant, out: &mut Out) -> bool {
-        let had_any = self.sessions.values().any(|session| !session.unread.is_empty());
+        let had_any = self
+            .sessions
+            .values()
+            .any(|session| !session.unread.is_empty());
         let mut room = DECODED_BYTES_MAX;
         while room > 0 {
-            let Some(session) = self.sessions.values_mut().find(|session| !session.unread.is_empty()) else {
+            let Some(session) = self
+                .sessions
+                .values_mut()
+                .find(|session| !session.unread.is_empty())
+            else {
                 break;
             };
-            let Some(mut unread) = session.unread.pop_front() else { break };
+            let Some(mut unread) = session.unread.pop_front() else {
+                break;
+            };
             let (partition, renew_at) = (unread.partition, unread.renew_at);
-            let Some(topic) = self.names.get(&partition.0) else { continue };
+            let Some(topic) = self.names.get(&partition.0) else {
+                continue;
+            };
             let (parts, bytes) = match unread.read_on(&mut self.decoded) {
                 Ok(read) => read,
                 Err(error) => {
@@ -42,7 +53,12 @@ impl Sessions {
                 let first_delivery = self.next_delivery;
                 for record in &part.records {
                     let (delivery, place) = (self.next_delivery, (partition, record.offset.0));
-                    session.locks.push(Lock { delivery, place, renew_at, with_host: false });
+                    session.locks.push(Lock {
+                        delivery,
+                        place,
+                        renew_at,
+                        with_host: false,
+                    });
                     self.next_delivery += 1;
                 }
                 let (delivery_count, records) = (part.delivery_count, part.records);
@@ -53,9 +69,15 @@ impl Sessions {
                     records,
                     leader_epoch: -1,
                 };
-                let new = ShareBatch { first_delivery, delivery_count, batch };
+                let new = ShareBatch {
+                    first_delivery,
+                    delivery_count,
+                    batch,
+                };
                 match self.waiting.back_mut() {
-                    Some(last) if last.is_followed_by(&new) => last.batch.records.extend(new.batch.records),
+                    Some(last) if last.is_followed_by(&new) => {
+                        last.batch.records.extend(new.batch.records)
+                    }
                     _ if new.batch.records.is_empty() => {}
                     _ => self.waiting.push_back(new),
                 }
@@ -66,8 +88,14 @@ impl Sessions {
 
     /// See `ShareConsumer::waiting`.
     pub fn waiting(&self) -> usize {
-        let unread = self.sessions.values().flat_map(|session| &session.unread).map(Unread::count);
-        unread.chain(self.waiting.iter().map(|one| one.batch.records.len())).fold(0, usize::saturating_add)
+        let unread = self
+            .sessions
+            .values()
+            .flat_map(|session| &session.unread)
+            .map(Unread::count);
+        unread
+            .chain(self.waiting.iter().map(|one| one.batch.records.len()))
+            .fold(0, usize::saturating_add)
     }
 
     /// Takes up to `records_max` records for the host, all of one partition.
@@ -77,16 +105,25 @@ impl Sessions {
             let is_locked = |at: usize| self.lock(next.first_delivery + at as u64).is_some();
             let count = next.batch.records.len();
             let lost = (0..count).take_while(|at| !is_locked(*at)).count();
-            let locked = (lost..count).take(records_max).take_while(|at| is_locked(*at)).count();
+            let locked = (lost..count)
+                .take(records_max)
+                .take_while(|at| is_locked(*at))
+                .count();
             if lost > 0 {
-                let Some(rest) = next.split_off(lost) else { continue };
+                let Some(rest) = next.split_off(lost) else {
+                    continue;
+                };
                 next = rest;
             }
             if let Some(rest) = next.split_off(locked) {
                 self.waiting.push_front(rest);
             }
             for delivery in (next.first_delivery..).take(locked) {
-                if let Some(lock) = self.sessions.values_mut().find_map(|one| one.locks.get_mut(delivery)) {
+                if let Some(lock) = self
+                    .sessions
+                    .values_mut()
+                    .find_map(|one| one.locks.get_mut(delivery))
+                {
                     lock.with_host = true;
                     if !self.options.extends_locks {
                         lock.renew_at = lock.renew_at + self.lock_time / 2;
@@ -103,13 +140,18 @@ impl ShareBatch {
     /// True if `next` continues its deliveries, and nothing else tells their records apart.
     fn is_followed_by(&self, next: &ShareBatch) -> bool {
         self.first_delivery + self.batch.records.len() as u64 == next.first_delivery
-            && (self.delivery_count, self.batch.partition) == (next.delivery_count, next.batch.partition)
+            && (self.delivery_count, self.batch.partition)
+                == (next.delivery_count, next.batch.partition)
             && self.batch.topic == next.batch.topic
     }
 
     /// Takes off all records after the first `count`. `None` if there are no more.
     fn split_off(&mut self, count: usize) -> Option<ShareBatch> {
         let batch = self.batch.split_off(count)?;
-        Some(ShareBatch { first_delivery: self.first_delivery + count as u64, batch, ..*self })
+        Some(ShareBatch {
+            first_delivery: self.first_delivery + count as u64,
+            batch,
+            ..*self
+        })
     }
 }

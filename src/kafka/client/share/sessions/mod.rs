@@ -92,18 +92,25 @@ impl Sessions {
         let version = net.metadata_version();
         let mut is_whole = self.paused.is_empty();
         if is_whole
-            && self.planned.as_ref().is_some_and(|(of, planned)| *of == version && planned == assigned)
+            && self
+                .planned
+                .as_ref()
+                .is_some_and(|(of, planned)| *of == version && planned == assigned)
         {
             return;
         }
         let mut wanted: SortedMap<BrokerId, SortedSet<Partition>> = SortedMap::new();
         for (topic, partitions) in assigned {
-            let Some(id) = net.topic(topic).map(|meta| meta.id) else { continue };
+            let Some(id) = net.topic(topic).map(|meta| meta.id) else {
+                continue;
+            };
             self.names.insert(id, topic.clone());
             for partition in partitions {
                 match net.leader(topic, *partition) {
                     Some(_) if self.paused.contains_key(&(id, *partition)) => {}
-                    Some(leader) => drop(wanted.entry(leader).or_default().insert((id, *partition))),
+                    Some(leader) => {
+                        drop(wanted.entry(leader).or_default().insert((id, *partition)))
+                    }
                     None => {
                         net.refresh_soon(now);
                         is_whole = false;
@@ -111,7 +118,10 @@ impl Sessions {
                 }
             }
         }
-        self.wanted = wanted.into_iter().map(|(leader, partitions)| (leader, partitions.into())).collect();
+        self.wanted = wanted
+            .into_iter()
+            .map(|(leader, partitions)| (leader, partitions.into()))
+            .collect();
         self.planned = is_whole.then(|| (version, assigned.clone()));
     }
 
@@ -128,17 +138,31 @@ impl Sessions {
                 session.renew_due(now, every, options.extends_locks);
             }
             let wanted = self.wanted.get(broker).unwrap_or(&none);
-            session.act(&mut SessionTurn { now, net, options, broker: *broker }, wanted, fetches)
+            session.act(
+                &mut SessionTurn {
+                    now,
+                    net,
+                    options,
+                    broker: *broker,
+                },
+                wanted,
+                fetches,
+            )
         });
     }
 
     pub fn lock(&self, delivery: u64) -> Option<&Lock> {
-        self.sessions.values().find_map(|session| session.locks.get(delivery))
+        self.sessions
+            .values()
+            .find_map(|session| session.locks.get(delivery))
     }
 
     /// The host has finished a record. Nothing happens if its lock was lost, which the host knows already.
     pub fn finish(&mut self, now: Instant, delivery: u64, outcome: Outcome) {
-        let _ = self.sessions.values_mut().any(|session| session.finish(now, delivery, outcome));
+        let _ = self
+            .sessions
+            .values_mut()
+            .any(|session| session.finish(now, delivery, outcome));
     }
 
     /// Acknowledges a record, and answers the call when the broker has done so.
@@ -150,16 +174,25 @@ impl Sessions {
         call: CallId,
         out: &mut Out,
     ) {
-        let lock_time = if self.options.extends_locks { self.lock_time / 2 } else { self.lock_time };
+        let lock_time = if self.options.extends_locks {
+            self.lock_time / 2
+        } else {
+            self.lock_time
+        };
         let mut sessions = self.sessions.values_mut();
         if !sessions.any(|session| session.answer(now, delivery, outcome, call, lock_time)) {
-            out.reply(call, Err(ClientError::protocol(ErrorCode::InvalidRecordState, None)));
+            out.reply(
+                call,
+                Err(ClientError::protocol(ErrorCode::InvalidRecordState, None)),
+            );
         }
     }
 
     /// True while the host has any record.
     pub fn are_busy(&self) -> bool {
-        self.sessions.values().any(|session| session.locks.iter().any(|lock| lock.with_host))
+        self.sessions
+            .values()
+            .any(|session| session.locks.iter().any(|lock| lock.with_host))
     }
 
     /// True if all sessions are closed.
@@ -185,7 +218,12 @@ impl Sessions {
     /// Sends all acknowledgements and closes the sessions, without waiting for anything.
     pub fn depart(&mut self, now: Instant, net: &mut Net) {
         for (broker, session) in &mut self.sessions {
-            session.depart(&mut SessionTurn { now, net, options: &self.options, broker: *broker });
+            session.depart(&mut SessionTurn {
+                now,
+                net,
+                options: &self.options,
+                broker: *broker,
+            });
         }
     }
 
@@ -198,13 +236,22 @@ impl Sessions {
         result: Result<Response, NetError>,
         out: &mut Out,
     ) {
-        let mine = |session: &Session| session.in_flight.as_ref().is_some_and(|flight| flight.tag == tag);
-        let Some((broker, session)) = self.sessions.iter_mut().find(|(_, session)| mine(session)) else {
+        let mine = |session: &Session| {
+            session
+                .in_flight
+                .as_ref()
+                .is_some_and(|flight| flight.tag == tag)
+        };
+        let Some((broker, session)) = self.sessions.iter_mut().find(|(_, session)| mine(session))
+        else {
             return;
         };
-        let (broker, Some(mut flight)) = (*broker, session.in_flight.take()) else { return };
+        let (broker, Some(mut flight)) = (*broker, session.in_flight.take()) else {
+            return;
+        };
         let failure = |code, message: Option<&str>| {
-            ErrorCode::try_from_code(code).map(|error| ClientError::protocol(error, message).to(tag.api))
+            ErrorCode::try_from_code(code)
+                .map(|error| ClientError::protocol(error, message).to(tag.api))
         };
         let (error, lock_ms, answers) = match result {
             Ok(Response::ShareFetch(body)) => {
@@ -218,7 +265,11 @@ impl Sessions {
                         acquired: data.acquired_records,
                     })
                 });
-                (error, body.acquisition_lock_timeout_ms, answers.collect::<Vec<Answer>>())
+                (
+                    error,
+                    body.acquisition_lock_timeout_ms,
+                    answers.collect::<Vec<Answer>>(),
+                )
             }
             Ok(Response::ShareAcknowledge(body)) => {
                 let error = failure(body.error_code, body.error_message.as_deref());
@@ -233,7 +284,9 @@ impl Sessions {
                 });
                 (error, body.acquisition_lock_timeout_ms, answers.collect())
             }
-            Err(error @ NetError::Unsupported(_)) if flight.acks.values().any(|ack| *ack == RENEW) => {
+            Err(error @ NetError::Unsupported(_))
+                if flight.acks.values().any(|ack| *ack == RENEW) =>
+            {
                 // Nothing was sent. The other acknowledgements go without the renewals.
                 self.renews = false;
                 for (call, place) in flight.calls {
@@ -257,7 +310,9 @@ impl Sessions {
             let error = error.about(Resource::Group(self.options.group_id.clone()));
             flight.acks.retain(|_, ack| *ack != RENEW);
             let lost = session.lose().into_iter().chain(flight.acks);
-            let calls = std::mem::take(&mut session.calls).into_iter().chain(flight.calls);
+            let calls = std::mem::take(&mut session.calls)
+                .into_iter()
+                .chain(flight.calls);
             for (call, _) in calls {
                 out.reply(call, Err(error.clone()));
             }
@@ -306,9 +361,13 @@ impl Sessions {
                 let is_lost = |place: &Place| failed.get(place) == Some(&RENEW);
                 session.locks.retain(&mut |lock| !is_lost(&lock.place));
                 // Of records that were not decoded the host has never heard.
-                let (lost, kept): (VecDeque<Unread>, _) = session.unread.drain(..).partition(|unread| {
-                    unread.offsets().next().is_some_and(|first| is_lost(&(unread.partition, first)))
-                });
+                let (lost, kept): (VecDeque<Unread>, _) =
+                    session.unread.drain(..).partition(|unread| {
+                        unread
+                            .offsets()
+                            .next()
+                            .is_some_and(|first| is_lost(&(unread.partition, first)))
+                    });
                 session.unread = kept;
                 failed.retain(|(_, offset), _| !lost.iter().any(|unread| unread.has(*offset)));
             }
@@ -326,7 +385,12 @@ impl Sessions {
             None if answer.acquired.is_empty() => {}
             None => {
                 let (bytes, ranges) = (answer.records, answer.acquired.into());
-                let unread = Unread { partition, bytes, ranges, renew_at: now + self.lock_time / 2 };
+                let unread = Unread {
+                    partition,
+                    bytes,
+                    ranges,
+                    renew_at: now + self.lock_time / 2,
+                };
                 if let Some(session) = self.sessions.get_mut(&broker) {
                     session.unread.push_back(unread);
                 }
@@ -344,17 +408,23 @@ impl Sessions {
 
     fn fail(&mut self, now: Instant, partition: Partition, error: ClientError, out: &mut Out) {
         self.paused.insert(partition, now + UNREADABLE_PAUSE);
-        out.events.push_back(ConsumerEvent::PartitionFailed(self.at(error, partition)));
+        out.events
+            .push_back(ConsumerEvent::PartitionFailed(self.at(error, partition)));
     }
 
     /// A record that comes again had lost its lock. The broker knows records only by their offsets, and would take an
     /// acknowledgement of the earlier delivery for one of the new delivery.
     fn end_earlier_deliveries(&mut self, broker: BrokerId, answer: &Answer, out: &mut Out) {
-        let Some(session) = self.sessions.get_mut(&broker).filter(|_| !answer.acquired.is_empty()) else {
+        let Some(session) = self
+            .sessions
+            .get_mut(&broker)
+            .filter(|_| !answer.acquired.is_empty())
+        else {
             return;
         };
         let comes_again = |(partition, offset): &Place| {
-            let has = |range: &AcquiredRecords| (range.first_offset..=range.last_offset).contains(offset);
+            let has =
+                |range: &AcquiredRecords| (range.first_offset..=range.last_offset).contains(offset);
             *partition == answer.partition && answer.acquired.iter().any(has)
         };
         let lost = session.forget(&comes_again);
@@ -362,7 +432,10 @@ impl Sessions {
             return;
         }
         let error = ClientError::protocol(ErrorCode::InvalidRecordState, None);
-        for (call, _) in session.calls.extract_if(.., |(_, place)| comes_again(place)) {
+        for (call, _) in session
+            .calls
+            .extract_if(.., |(_, place)| comes_again(place))
+        {
             out.reply(call, Err(error.clone()));
         }
         self.not_acknowledged(lost, &error, out);
@@ -371,8 +444,11 @@ impl Sessions {
     /// The consumer is closed: fails the host's calls that no broker has answered.
     pub fn abandon(&mut self, error: &ClientError, out: &mut Out) {
         for session in std::mem::take(&mut self.sessions).into_values() {
-            for (call, _) in
-                session.in_flight.into_iter().flat_map(|flight| flight.calls).chain(session.calls)
+            for (call, _) in session
+                .in_flight
+                .into_iter()
+                .flat_map(|flight| flight.calls)
+                .chain(session.calls)
             {
                 out.reply(call, Err(error.clone()));
             }
@@ -383,26 +459,34 @@ impl Sessions {
     fn not_acknowledged(&self, lost: Acks, error: &ClientError, out: &mut Out) {
         let mut partitions: SortedMap<Partition, Vec<i64>> = SortedMap::new();
         // A record that was to be released is free again, as is one without a content.
-        for ((partition, offset), _) in
-            lost.into_iter().filter(|(_, ack)| ![GAP, Outcome::Release as i8].contains(ack))
+        for ((partition, offset), _) in lost
+            .into_iter()
+            .filter(|(_, ack)| ![GAP, Outcome::Release as i8].contains(ack))
         {
             partitions.entry(partition).or_default().push(offset);
         }
         for (partition, offsets) in partitions {
             let error = self.at(error.clone(), partition);
-            out.events.push_back(ConsumerEvent::NotAcknowledged { error, offsets });
+            out.events
+                .push_back(ConsumerEvent::NotAcknowledged { error, offsets });
         }
     }
 
     fn at(&self, error: ClientError, partition: Partition) -> ClientError {
-        let topic = self.names.get(&partition.0).map_or("", |topic| topic.as_str());
+        let topic = self
+            .names
+            .get(&partition.0)
+            .map_or("", |topic| topic.as_str());
         error.at(topic, Some(partition.1))
     }
 
     /// When `act` has something to do.
     pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let paused = self.paused.values().copied().min();
-        let sessions = self.sessions.values().map(|session| session.next_deadline(now));
+        let sessions = self
+            .sessions
+            .values()
+            .map(|session| session.next_deadline(now));
         sessions.fold(paused.filter(|at| *at > now), earliest)
     }
 }

@@ -17,11 +17,17 @@ fn after_a_failover_members_continue_in_their_generation() {
     for id in &ids {
         assert_eq!(h.heartbeat(id, 1), None, "sessions start over");
     }
-    assert_eq!(fetched(h.call(8, "a", fetch_all(true))), [("t".into(), 0, 5)]);
+    assert_eq!(
+        fetched(h.call(8, "a", fetch_all(true))),
+        [("t".into(), 0, 5)]
+    );
     let synced = sync_of(h.call(3, "b", sync(&ids[1], 1, &[])));
     assert_eq!(&synced.assignment[..], ids[1].as_bytes());
     let rejoined = join_of(h.call(5, "b", join(&ids[1])));
-    assert_eq!((rejoined.generation_id, rejoined.leader.as_str()), (1, ids[0].as_str()));
+    assert_eq!(
+        (rejoined.generation_id, rejoined.leader.as_str()),
+        (1, ids[0].as_str())
+    );
     h.advance(SESSION_MS as u64);
     assert_eq!(h.heartbeat(&ids[0], 1), Some(ErrorCode::UnknownMemberId));
 }
@@ -45,14 +51,18 @@ fn a_coordinator_serves_requests_once_all_records_it_loaded_are_committed() {
         );
         for version in 1..=9 {
             let request = if version < 8 {
-                let topic =
-                    offset_fetch_request::OffsetFetchRequestTopic::default().with_partition_indexes(vec![0]);
-                OffsetFetchRequest::default().with_group_id(group()).with_topics(Some(vec![topic]))
+                let topic = offset_fetch_request::OffsetFetchRequestTopic::default()
+                    .with_partition_indexes(vec![0]);
+                OffsetFetchRequest::default()
+                    .with_group_id(group())
+                    .with_topics(Some(vec![topic]))
             } else {
                 fetch_all(false)
             };
             let token = h.send(version, "a", request);
-            let Some(Response::OffsetFetch(response)) = h.answer(token) else { panic!() };
+            let Some(Response::OffsetFetch(response)) = h.answer(token) else {
+                panic!()
+            };
             let error = match version {
                 1 => response.topics[0].partitions[0].error_code,
                 2..=7 => response.error_code,
@@ -74,10 +84,19 @@ fn heartbeats_succeed_while_loading_and_fail_at_another_broker() {
     let token = h.send(3, "a", request.clone());
     assert_eq!(h.answer(token), Some(HeartbeatResponse::default().into()));
     let partition = h.partition();
-    h.coordinator.on_resigned(&mut Turn { now: h.now, fx: &mut h.fx }, partition);
+    h.coordinator.on_resigned(
+        &mut Turn {
+            now: h.now,
+            fx: &mut h.fx,
+        },
+        partition,
+    );
     let token = h.send(3, "a", request);
     let code = ErrorCode::NotCoordinator.code();
-    assert_eq!(h.answer(token), Some(HeartbeatResponse::default().with_error_code(code).into()));
+    assert_eq!(
+        h.answer(token),
+        Some(HeartbeatResponse::default().with_error_code(code).into())
+    );
 }
 
 #[test]
@@ -88,11 +107,19 @@ fn a_broker_that_is_no_longer_leader_answers_waiting_requests_and_drops_its_stat
     let commit = h.send(8, "b", commit_request(&ids[1], 1, "t", &[(0, 5)]));
     let fetch = h.send(8, "b", fetch_all(true));
     let partition = h.partition();
-    h.coordinator.on_resigned(&mut Turn { now: h.now, fx: &mut h.fx }, partition);
+    h.coordinator.on_resigned(
+        &mut Turn {
+            now: h.now,
+            fx: &mut h.fx,
+        },
+        partition,
+    );
     let code = ErrorCode::NotCoordinator.code();
     assert_eq!(join_of(h.answer(join).unwrap()).error_code, code);
     assert_eq!(commit_errors(h.answer(commit).unwrap()), [(0, code)]);
-    let Some(Response::OffsetFetch(fetch)) = h.answer(fetch) else { panic!() };
+    let Some(Response::OffsetFetch(fetch)) = h.answer(fetch) else {
+        panic!()
+    };
     assert_eq!(fetch.groups[0].error_code, code);
     assert_eq!(h.coordinator.take_writes(), []);
     assert_eq!(h.coordinator.next_deadline(), None);
@@ -103,7 +130,14 @@ fn an_election_in_an_older_epoch_is_ignored() {
     let mut h = Harness::new();
     let ids = h.stable_group(&["a"]);
     let partition = h.partition();
-    h.coordinator.on_leader(&mut Turn { now: h.now, fx: &mut h.fx }, partition, LeaderEpoch(0));
+    h.coordinator.on_leader(
+        &mut Turn {
+            now: h.now,
+            fx: &mut h.fx,
+        },
+        partition,
+        LeaderEpoch(0),
+    );
     assert_eq!(h.heartbeat(&ids[0], 1), None);
 }
 
@@ -112,7 +146,10 @@ fn an_offset_commit_whose_write_fails_is_undone() {
     let mut h = Harness::new();
     h.call(8, "s", commit_request("", -1, "t", &[(0, 1)]));
     for (refused, told) in [
-        (ErrorCode::NotEnoughReplicas, ErrorCode::CoordinatorNotAvailable),
+        (
+            ErrorCode::NotEnoughReplicas,
+            ErrorCode::CoordinatorNotAvailable,
+        ),
         (ErrorCode::NotLeaderOrFollower, ErrorCode::NotCoordinator),
         (ErrorCode::KafkaStorageError, ErrorCode::NotCoordinator),
         (ErrorCode::MessageTooLarge, ErrorCode::UnknownServerError),
@@ -121,7 +158,10 @@ fn an_offset_commit_whose_write_fails_is_undone() {
         h.refuse(refused);
         assert_eq!(commit_errors(h.answer(token).unwrap()), [(0, told.code())]);
     }
-    assert_eq!(fetched(h.call(8, "s", fetch_all(true))), [("t".into(), 0, 1)]);
+    assert_eq!(
+        fetched(h.call(8, "s", fetch_all(true))),
+        [("t".into(), 0, 1)]
+    );
 }
 
 #[test]
@@ -137,12 +177,21 @@ fn if_the_assignment_can_not_be_written_all_members_rejoin() {
     h.refuse(ErrorCode::NotEnoughReplicas);
     for token in [follower, leader] {
         let told = sync_of(h.answer(token).unwrap());
-        assert_eq!((told.error_code, told.assignment.len()), (ErrorCode::CoordinatorNotAvailable.code(), 0));
+        assert_eq!(
+            (told.error_code, told.assignment.len()),
+            (ErrorCode::CoordinatorNotAvailable.code(), 0)
+        );
     }
-    assert_eq!(h.heartbeat(&ids[0], 2), Some(ErrorCode::RebalanceInProgress));
+    assert_eq!(
+        h.heartbeat(&ids[0], 2),
+        Some(ErrorCode::RebalanceInProgress)
+    );
     let (state, _, reason) = h.states().pop().unwrap();
     assert_eq!(state, "PreparingRebalance");
-    assert_eq!(reason, "the assignment could not be written: COORDINATOR_NOT_AVAILABLE");
+    assert_eq!(
+        reason,
+        "the assignment could not be written: COORDINATOR_NOT_AVAILABLE"
+    );
 }
 
 #[test]
@@ -150,13 +199,25 @@ fn a_new_group_whose_first_record_fails_does_not_exist() {
     let mut h = Harness::new();
     let token = h.send(3, "a", join(""));
     h.refuse(ErrorCode::NotEnoughReplicas);
-    assert_eq!(join_of(h.answer(token).unwrap()).error_code, ErrorCode::CoordinatorNotAvailable.code());
+    assert_eq!(
+        join_of(h.answer(token).unwrap()).error_code,
+        ErrorCode::CoordinatorNotAvailable.code()
+    );
     let commit = h.send(8, "s", commit_request("", -1, "t", &[(0, 1)]));
     h.refuse(ErrorCode::NotEnoughReplicas);
     assert!(h.answer(commit).is_some());
-    let deleted = h.call(2, "s", DeleteGroupsRequest::default().with_groups_names(vec![group()]));
-    let Response::DeleteGroups(deleted) = deleted else { panic!() };
-    assert_eq!(deleted.results[0].error_code, ErrorCode::GroupIdNotFound.code());
+    let deleted = h.call(
+        2,
+        "s",
+        DeleteGroupsRequest::default().with_groups_names(vec![group()]),
+    );
+    let Response::DeleteGroups(deleted) = deleted else {
+        panic!()
+    };
+    assert_eq!(
+        deleted.results[0].error_code,
+        ErrorCode::GroupIdNotFound.code()
+    );
 }
 
 #[test]
@@ -166,11 +227,19 @@ fn a_slow_write_is_answered_with_a_timeout_and_may_still_be_committed() {
     let fetch = h.send(8, "s", fetch_all(true));
     h.append();
     h.advance(5_000);
-    assert_eq!(commit_errors(h.answer(commit).unwrap()), [(0, ErrorCode::CoordinatorNotAvailable.code())]);
-    let Some(Response::OffsetFetch(fetch)) = h.answer(fetch) else { panic!() };
+    assert_eq!(
+        commit_errors(h.answer(commit).unwrap()),
+        [(0, ErrorCode::CoordinatorNotAvailable.code())]
+    );
+    let Some(Response::OffsetFetch(fetch)) = h.answer(fetch) else {
+        panic!()
+    };
     assert_eq!(fetch.groups[0].error_code, ErrorCode::NotCoordinator.code());
     h.commit();
-    assert_eq!(fetched(h.call(8, "s", fetch_all(true))), [("t".into(), 0, 1)]);
+    assert_eq!(
+        fetched(h.call(8, "s", fetch_all(true))),
+        [("t".into(), 0, 1)]
+    );
 }
 
 #[test]
@@ -181,10 +250,16 @@ fn a_write_lost_by_storage_fails_when_another_takes_its_offset() {
     h.cut_log();
     let next = h.send(8, "s", commit_request("", -1, "t", &[(0, 2)]));
     h.append();
-    assert_eq!(commit_errors(h.answer(lost).unwrap())[0].1, ErrorCode::NotCoordinator.code());
+    assert_eq!(
+        commit_errors(h.answer(lost).unwrap())[0].1,
+        ErrorCode::NotCoordinator.code()
+    );
     h.commit();
     assert_eq!(commit_errors(h.answer(next).unwrap()), [(0, 0)]);
-    assert_eq!(fetched(h.call(8, "s", fetch_all(true))), [("t".into(), 0, 2)]);
+    assert_eq!(
+        fetched(h.call(8, "s", fetch_all(true))),
+        [("t".into(), 0, 2)]
+    );
 }
 
 #[test]
@@ -197,7 +272,10 @@ fn a_rebalance_that_begins_during_the_write_of_an_assignment_voids_it() {
     h.append();
     let second = h.member_id_of("b");
     let follower = h.send(5, "b", join(&second));
-    assert_eq!(sync_of(h.answer(leader).unwrap()).error_code, ErrorCode::RebalanceInProgress.code());
+    assert_eq!(
+        sync_of(h.answer(leader).unwrap()).error_code,
+        ErrorCode::RebalanceInProgress.code()
+    );
     h.commit();
     assert_eq!(h.answer(follower), None);
     let rejoined = join_of(h.call(5, "a", join(&ids[0])));
@@ -212,9 +290,16 @@ fn a_group_whose_expiry_fails_expires_at_the_next_check() {
     h.call(4, "s", kept_for_a_minute);
     h.records();
     h.advance(LOOK_MS);
-    assert_eq!(h.records().len(), 2, "tombstones of the offset and of the group");
+    assert_eq!(
+        h.records().len(),
+        2,
+        "tombstones of the offset and of the group"
+    );
     h.refuse(ErrorCode::NotEnoughReplicas);
-    assert_eq!(fetched(h.call(8, "s", fetch_all(true))), [("t".into(), 0, 5)]);
+    assert_eq!(
+        fetched(h.call(8, "s", fetch_all(true))),
+        [("t".into(), 0, 5)]
+    );
     h.advance(LOOK_MS);
     assert_eq!(h.records().len(), 2);
     h.commit();
@@ -225,13 +310,34 @@ fn a_group_whose_expiry_fails_expires_at_the_next_check() {
 fn a_group_is_restored_when_its_deletion_fails_late() {
     let mut h = Harness::new();
     h.call(8, "s", commit_request("", -1, "t", &[(0, 5)]));
-    let token = h.send(2, "s", DeleteGroupsRequest::default().with_groups_names(vec![group()]));
+    let token = h.send(
+        2,
+        "s",
+        DeleteGroupsRequest::default().with_groups_names(vec![group()]),
+    );
     h.advance(5_000);
-    let Some(Response::DeleteGroups(told)) = h.answer(token) else { panic!() };
-    assert_eq!(told.results[0].error_code, ErrorCode::CoordinatorNotAvailable.code());
+    let Some(Response::DeleteGroups(told)) = h.answer(token) else {
+        panic!()
+    };
+    assert_eq!(
+        told.results[0].error_code,
+        ErrorCode::CoordinatorNotAvailable.code()
+    );
     h.refuse(ErrorCode::NotEnoughReplicas);
     assert_eq!(h.state_names(), ["Dead", "Empty"]);
-    let described = h.call(6, "s", DescribeGroupsRequest::default().with_groups(vec![group()]));
-    let Response::DescribeGroups(described) = described else { panic!() };
-    assert_eq!((described.groups[0].error_code, described.groups[0].group_state.as_str()), (0, "Empty"));
+    let described = h.call(
+        6,
+        "s",
+        DescribeGroupsRequest::default().with_groups(vec![group()]),
+    );
+    let Response::DescribeGroups(described) = described else {
+        panic!()
+    };
+    assert_eq!(
+        (
+            described.groups[0].error_code,
+            described.groups[0].group_state.as_str()
+        ),
+        (0, "Empty")
+    );
 }

@@ -33,10 +33,16 @@ fn an_offset_commit_is_answered_and_visible_once_its_record_is_committed() {
     assert_eq!(h.answer(token), None);
     h.commit();
     assert_eq!(commit_errors(h.answer(token).unwrap()), [(0, 0), (1, 0)]);
-    assert_eq!(fetched(h.call(8, "a", fetch_all(false))), [("t".into(), 0, 5), ("t".into(), 1, 7)]);
+    assert_eq!(
+        fetched(h.call(8, "a", fetch_all(false))),
+        [("t".into(), 0, 5), ("t".into(), 1, 7)]
+    );
     let now = h.now.as_timestamp();
     assert_eq!(h.records(), [offset(0, 5, now), offset(1, 7, now)]);
-    let told = h.fx.events.iter().filter(|event| matches!(event, ClusterEvent::OffsetsCommitted { .. }));
+    let told =
+        h.fx.events
+            .iter()
+            .filter(|event| matches!(event, ClusterEvent::OffsetsCommitted { .. }));
     assert_eq!(told.count(), 2);
 }
 
@@ -59,11 +65,21 @@ fn an_offset_fetch_returns_committed_offsets_and_with_require_stable_waits_for_p
 fn only_members_of_the_current_generation_may_commit() {
     let mut h = Harness::new();
     let ids = h.stable_group(&["a", "b"]);
-    let error = |h: &mut Harness, version, request| commit_errors(h.call(version, "a", request))[0].1;
+    let error =
+        |h: &mut Harness, version, request| commit_errors(h.call(version, "a", request))[0].1;
     let commit = |id: &str, generation| commit_request(id, generation, "t", &[(0, 5)]);
-    assert_eq!(error(&mut h, 8, commit(&ids[0], 0)), ErrorCode::IllegalGeneration.code());
-    assert_eq!(error(&mut h, 8, commit("who", 1)), ErrorCode::UnknownMemberId.code());
-    assert_eq!(error(&mut h, 8, commit("", -1)), ErrorCode::UnknownMemberId.code());
+    assert_eq!(
+        error(&mut h, 8, commit(&ids[0], 0)),
+        ErrorCode::IllegalGeneration.code()
+    );
+    assert_eq!(
+        error(&mut h, 8, commit("who", 1)),
+        ErrorCode::UnknownMemberId.code()
+    );
+    assert_eq!(
+        error(&mut h, 8, commit("", -1)),
+        ErrorCode::UnknownMemberId.code()
+    );
     assert_eq!(h.records(), []);
     assert_eq!(error(&mut h, 8, commit(&ids[0], 1)), 0);
 
@@ -71,8 +87,14 @@ fn only_members_of_the_current_generation_may_commit() {
     h.send(5, "a", join(&ids[0]));
     assert_eq!(error(&mut h, 8, commit(&ids[1], 1)), 0);
     h.send(5, "b", join(&ids[1]));
-    assert_eq!(error(&mut h, 8, commit(&ids[1], 1)), ErrorCode::IllegalGeneration.code());
-    assert_eq!(error(&mut h, 8, commit(&ids[1], 2)), ErrorCode::RebalanceInProgress.code());
+    assert_eq!(
+        error(&mut h, 8, commit(&ids[1], 1)),
+        ErrorCode::IllegalGeneration.code()
+    );
+    assert_eq!(
+        error(&mut h, 8, commit(&ids[1], 2)),
+        ErrorCode::RebalanceInProgress.code()
+    );
 }
 
 #[test]
@@ -94,10 +116,16 @@ fn a_simple_consumer_commits_without_a_group() {
     assert_eq!(commit_errors(committed), [(0, 0)]);
     assert_eq!(h.records(), [offset(0, 5, now)]);
     let stale = h.call(8, "s", commit_request("m", 3, "t", &[(0, 5)]));
-    assert_eq!(commit_errors(stale), [(0, ErrorCode::UnknownMemberId.code())]);
+    assert_eq!(
+        commit_errors(stale),
+        [(0, ErrorCode::UnknownMemberId.code())]
+    );
 
     let mut h = Harness::new();
-    for (version, error) in [(8, ErrorCode::IllegalGeneration), (9, ErrorCode::GroupIdNotFound)] {
+    for (version, error) in [
+        (8, ErrorCode::IllegalGeneration),
+        (9, ErrorCode::GroupIdNotFound),
+    ] {
         let answer = h.call(version, "s", commit_request("m", 3, "t", &[(0, 5)]));
         assert_eq!(commit_errors(answer), [(0, error.code())]);
     }
@@ -111,9 +139,18 @@ fn invalid_offsets_are_refused_for_their_partitions_only() {
     let mut request = commit_request("", -1, "t", &[(0, 5), (1, 6), (2, 7)]);
     request.topics[0].partitions[1].committed_metadata = Some(text(&"x".repeat(4097)));
     let answer = commit_errors(h.call(8, "s", request));
-    let (too_large, unknown) = (ErrorCode::OffsetMetadataTooLarge, ErrorCode::UnknownTopicOrPartition);
+    let (too_large, unknown) = (
+        ErrorCode::OffsetMetadataTooLarge,
+        ErrorCode::UnknownTopicOrPartition,
+    );
     assert_eq!(answer, [(0, 0), (1, too_large.code()), (2, unknown.code())]);
-    assert!(matches!(h.records()[..], [GroupRecord::Offset { partition: PartitionIndex(0), .. }]));
+    assert!(matches!(
+        h.records()[..],
+        [GroupRecord::Offset {
+            partition: PartitionIndex(0),
+            ..
+        }]
+    ));
 }
 
 #[test]
@@ -121,7 +158,12 @@ fn the_retention_in_a_commit_is_written_with_the_offset() {
     let mut h = Harness::new();
     let request = commit_request("", -1, "t", &[(0, 5)]).with_retention_time_ms(60_000);
     h.call(4, "s", request);
-    let GroupRecord::Offset { value: Some(value), .. } = h.records().remove(0) else { panic!() };
+    let GroupRecord::Offset {
+        value: Some(value), ..
+    } = h.records().remove(0)
+    else {
+        panic!()
+    };
     assert_eq!(value.expire_timestamp, Some(h.now.as_timestamp() + 60_000));
     h.advance(11 * 60_000);
     h.commit();
@@ -145,7 +187,16 @@ fn offsets_and_group_are_deleted_a_week_after_the_group_became_empty() {
         partition: PartitionIndex(0),
         value: None,
     };
-    assert_eq!(h.records(), [tombstone, GroupRecord::Group { group: GROUP.into(), value: None }]);
+    assert_eq!(
+        h.records(),
+        [
+            tombstone,
+            GroupRecord::Group {
+                group: GROUP.into(),
+                value: None
+            }
+        ]
+    );
     h.commit();
     assert_eq!(fetched(h.call(8, "a", fetch_all(true))), []);
 }
@@ -157,10 +208,20 @@ fn offsets_of_a_deleted_topic_are_deleted() {
     h.call(8, "s", commit_request("", -1, "t", &[(0, 5), (1, 6)]));
     h.call(8, "s", commit_request("", -1, "u", &[(0, 9)]));
     h.records();
-    h.coordinator.topics_changed(&mut Turn { now: h.now, fx: &mut h.fx }, SortedMap::new(), &["t".into()]);
+    h.coordinator.topics_changed(
+        &mut Turn {
+            now: h.now,
+            fx: &mut h.fx,
+        },
+        SortedMap::new(),
+        &["t".into()],
+    );
     assert_eq!(h.records().len(), 2);
     h.commit();
-    assert_eq!(fetched(h.call(8, "s", fetch_all(false))), [("u".into(), 0, 9)]);
+    assert_eq!(
+        fetched(h.call(8, "s", fetch_all(false))),
+        [("u".into(), 0, 9)]
+    );
 }
 
 #[test]
@@ -168,39 +229,79 @@ fn a_topic_that_is_created_again_has_no_offsets_even_if_their_tombstones_are_los
     let mut h = Harness::new();
     h.topics(&[("t", 1)]);
     h.call(8, "s", commit_request("", -1, "t", &[(0, 5)]));
-    let again = SortedMap::from([("t".into(), KnownTopic { id: topic_id("n"), partitions: 1 })]);
-    h.coordinator.topics_changed(&mut Turn { now: h.now, fx: &mut h.fx }, again, &["t".into()]);
+    let again = SortedMap::from([(
+        "t".into(),
+        KnownTopic {
+            id: topic_id("n"),
+            partitions: 1,
+        },
+    )]);
+    h.coordinator.topics_changed(
+        &mut Turn {
+            now: h.now,
+            fx: &mut h.fx,
+        },
+        again,
+        &["t".into()],
+    );
     h.refuse(ErrorCode::NotEnoughReplicas);
     assert_eq!(fetched(h.call(8, "s", fetch_all(false))), []);
     h.call(8, "s", commit_request("", -1, "t", &[(0, 1)]));
-    assert_eq!(fetched(h.call(8, "s", fetch_all(false))), [("t".into(), 0, 1)]);
+    assert_eq!(
+        fetched(h.call(8, "s", fetch_all(false))),
+        [("t".into(), 0, 1)]
+    );
 }
 
 #[test]
 fn every_version_of_fetch_and_commit_is_served() {
     let mut h = Harness::new();
     for version in 2..=9 {
-        let answer = h.call(version, "s", commit_request("", -1, "t", &[(0, i64::from(version))]));
+        let answer = h.call(
+            version,
+            "s",
+            commit_request("", -1, "t", &[(0, i64::from(version))]),
+        );
         assert_eq!(commit_errors(answer), [(0, 0)]);
     }
     for version in 1..=7 {
         let topic = offset_fetch_request::OffsetFetchRequestTopic::default()
             .with_name(TopicName(text("t")))
             .with_partition_indexes(vec![0, 1]);
-        let request = OffsetFetchRequest::default().with_group_id(group()).with_topics(Some(vec![topic]));
-        let tabmq_protocol::Response::OffsetFetch(response) = h.call(version, "s", request) else { panic!() };
+        let request = OffsetFetchRequest::default()
+            .with_group_id(group())
+            .with_topics(Some(vec![topic]));
+        let tabmq_protocol::Response::OffsetFetch(response) = h.call(version, "s", request) else {
+            panic!()
+        };
         let partitions = &response.topics[0].partitions;
-        assert_eq!((partitions[0].committed_offset, partitions[1].committed_offset), (9, -1));
         assert_eq!(
-            (partitions[0].metadata.as_deref(), partitions[1].metadata.as_deref()),
+            (
+                partitions[0].committed_offset,
+                partitions[1].committed_offset
+            ),
+            (9, -1)
+        );
+        assert_eq!(
+            (
+                partitions[0].metadata.as_deref(),
+                partitions[1].metadata.as_deref()
+            ),
             (Some("m"), Some(""))
         );
     }
-    let all = OffsetFetchRequest::default().with_group_id(group()).with_topics(None);
-    let tabmq_protocol::Response::OffsetFetch(response) = h.call(5, "s", all) else { panic!() };
+    let all = OffsetFetchRequest::default()
+        .with_group_id(group())
+        .with_topics(None);
+    let tabmq_protocol::Response::OffsetFetch(response) = h.call(5, "s", all) else {
+        panic!()
+    };
     assert_eq!(response.topics[0].partitions.len(), 1);
     for version in 8..=9 {
-        assert_eq!(fetched(h.call(version, "s", fetch_all(version == 9))), [("t".into(), 0, 9)]);
+        assert_eq!(
+            fetched(h.call(version, "s", fetch_all(version == 9))),
+            [("t".into(), 0, 9)]
+        );
     }
 }
 
@@ -212,8 +313,13 @@ fn from_version_10_on_topics_have_ids_and_an_unknown_id_is_refused_alone() {
     let topic = request.topics.remove(0);
     let ids = [topic_id("t"), topic_id("nowhere")].map(|id| id.0);
     request.topics = ids.map(|id| topic.clone().with_topic_id(id)).to_vec();
-    let tabmq_protocol::Response::OffsetCommit(answer) = h.call(10, "s", request) else { panic!() };
-    let errors = answer.topics.iter().map(|topic| (topic.topic_id, topic.partitions[0].error_code));
+    let tabmq_protocol::Response::OffsetCommit(answer) = h.call(10, "s", request) else {
+        panic!()
+    };
+    let errors = answer
+        .topics
+        .iter()
+        .map(|topic| (topic.topic_id, topic.partitions[0].error_code));
     let unknown = ErrorCode::UnknownTopicId.code();
     assert_eq!(errors.collect::<Vec<_>>(), [(ids[0], 0), (ids[1], unknown)]);
 
@@ -228,13 +334,20 @@ fn from_version_10_on_topics_have_ids_and_an_unknown_id_is_refused_alone() {
         request
     };
     let mut found = |request| {
-        let tabmq_protocol::Response::OffsetFetch(answer) = h.call(10, "s", request) else { panic!() };
+        let tabmq_protocol::Response::OffsetFetch(answer) = h.call(10, "s", request) else {
+            panic!()
+        };
         let topics = answer.groups[0].topics.iter();
         let first = topics.map(|topic| (topic.topic_id, &topic.partitions[0]));
-        first.map(|(id, found)| (id, found.committed_offset, found.error_code)).collect::<Vec<_>>()
+        first
+            .map(|(id, found)| (id, found.committed_offset, found.error_code))
+            .collect::<Vec<_>>()
     };
     assert_eq!(found(asked(None)), [(ids[0], 5, 0)]);
-    assert_eq!(found(asked(Some(ids.to_vec()))), [(ids[0], 5, 0), (ids[1], -1, unknown)]);
+    assert_eq!(
+        found(asked(Some(ids.to_vec()))),
+        [(ids[0], 5, 0), (ids[1], -1, unknown)]
+    );
 }
 
 #[test]
@@ -243,13 +356,22 @@ fn an_offset_fetch_of_several_groups_has_a_result_for_each() {
     h.call(8, "s", commit_request("", -1, "t", &[(0, 5)]));
     // A group in another partition, which this broker does not lead.
     let elsewhere = (0..).map(|number| format!("other-{number}"));
-    let elsewhere = elsewhere.into_iter().find(|name| super::super::partition_for(name, 4) != h.partition());
+    let elsewhere = elsewhere
+        .into_iter()
+        .find(|name| super::super::partition_for(name, 4) != h.partition());
     let mut request = fetch_all(true);
-    let other = request.groups[0].clone().with_group_id(GroupId(text(&elsewhere.unwrap())));
+    let other = request.groups[0]
+        .clone()
+        .with_group_id(GroupId(text(&elsewhere.unwrap())));
     request.groups.push(other);
-    let tabmq_protocol::Response::OffsetFetch(response) = h.call(8, "s", request) else { panic!() };
+    let tabmq_protocol::Response::OffsetFetch(response) = h.call(8, "s", request) else {
+        panic!()
+    };
     assert_eq!(response.groups[0].topics.len(), 1);
-    assert_eq!(response.groups[1].error_code, ErrorCode::NotCoordinator.code());
+    assert_eq!(
+        response.groups[1].error_code,
+        ErrorCode::NotCoordinator.code()
+    );
 }
 
 #[test]
@@ -264,5 +386,8 @@ fn an_offered_start_is_stored_only_for_a_partition_without_an_offset() {
     }
     crate::drop_late_offers(&h.coordinator, &mut offers);
     assert_eq!(commit_errors(h.call(8, "a", offers)), [(1, 0)]);
-    assert_eq!(fetched(h.call(8, "a", fetch_all(false))), [("t".into(), 0, 5), ("t".into(), 1, 0)]);
+    assert_eq!(
+        fetched(h.call(8, "a", fetch_all(false))),
+        [("t".into(), 0, 5), ("t".into(), 1, 0)]
+    );
 }

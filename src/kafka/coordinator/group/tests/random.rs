@@ -20,7 +20,8 @@ impl Known {
     fn read_answers(&mut self, h: &Harness) {
         for (_, reply) in h.fx.replies.iter().skip(self.read) {
             if let Reply::Response(Response::JoinGroup(joined)) = reply {
-                if !joined.member_id.is_empty() && !self.ids.contains(&joined.member_id.to_string()) {
+                if !joined.member_id.is_empty() && !self.ids.contains(&joined.member_id.to_string())
+                {
                     self.ids.push(joined.member_id.to_string());
                 }
                 self.generation = self.generation.max(joined.generation_id);
@@ -40,14 +41,23 @@ fn step(h: &mut Harness, rng: &mut Rng, known: &mut Known) {
     let id = known.id(rng);
     let generation = known.generation - i32::from(rng.below(8) == 0);
     let instance = (rng.below(3) == 0).then(|| text(["i0", "i1"][rng.below(2) as usize]));
-    let protocols = [&["range"][..], &["range", "sticky"], &["sticky", "range"]][rng.below(3) as usize];
+    let protocols =
+        [&["range"][..], &["range", "sticky"], &["sticky", "range"]][rng.below(3) as usize];
     let version = [3, 5, 9][rng.below(3) as usize];
     match rng.below(16) {
         0..=1 => {
-            h.send(version, "c", join_with("", protocols).with_group_instance_id(instance));
+            h.send(
+                version,
+                "c",
+                join_with("", protocols).with_group_instance_id(instance),
+            );
         }
         2..=4 => {
-            h.send(version, "c", join_with(&id, protocols).with_group_instance_id(None));
+            h.send(
+                version,
+                "c",
+                join_with(&id, protocols).with_group_instance_id(None),
+            );
         }
         5..=6 => {
             // All at the same time, like clients that have joined the same generation.
@@ -65,16 +75,32 @@ fn step(h: &mut Harness, rng: &mut Rng, known: &mut Known) {
             h.send(4, "c", leave(&id));
         }
         10 => {
-            let (id, generation) = if rng.below(3) == 0 { ("", -1) } else { (id.as_str(), generation) };
+            let (id, generation) = if rng.below(3) == 0 {
+                ("", -1)
+            } else {
+                (id.as_str(), generation)
+            };
             let offset = rng.below(1_000) as i64;
-            h.send(8, "c", commit_request(id, generation, "t", &[(rng.below(3) as i32, offset)]));
+            h.send(
+                8,
+                "c",
+                commit_request(id, generation, "t", &[(rng.below(3) as i32, offset)]),
+            );
         }
         11 => {
             h.send(8, "c", fetch_all(rng.below(2) == 0));
         }
         12 => {
-            h.send(2, "c", DeleteGroupsRequest::default().with_groups_names(vec![group()]));
-            h.send(6, "c", DescribeGroupsRequest::default().with_groups(vec![group()]));
+            h.send(
+                2,
+                "c",
+                DeleteGroupsRequest::default().with_groups_names(vec![group()]),
+            );
+            h.send(
+                6,
+                "c",
+                DescribeGroupsRequest::default().with_groups(vec![group()]),
+            );
         }
         13 => h.advance(rng.below(2_000)),
         14 => h.advance(rng.below(12_000)),

@@ -20,13 +20,22 @@ struct Client {
 
 impl Client {
     fn new(id: usize) -> Self {
-        Self { id: format!("m{id}"), tells_all: true, ..Self::default() }
+        Self {
+            id: format!("m{id}"),
+            tells_all: true,
+            ..Self::default()
+        }
     }
 
     fn request(&self) -> ConsumerGroupHeartbeatRequest {
-        let reads =
-            TopicPartitions::default().with_topic_id(topic_id("t").0).with_partitions(self.reads.clone());
-        let reads = if self.reads.is_empty() { Vec::new() } else { vec![reads] };
+        let reads = TopicPartitions::default()
+            .with_topic_id(topic_id("t").0)
+            .with_partitions(self.reads.clone());
+        let reads = if self.reads.is_empty() {
+            Vec::new()
+        } else {
+            vec![reads]
+        };
         let request = ConsumerGroupHeartbeatRequest::default()
             .with_group_id(group())
             .with_member_id(text(&self.id))
@@ -44,7 +53,11 @@ impl Client {
         match ErrorCode::try_from_code(response.error_code) {
             None => {}
             Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId) => {
-                *self = Self { id: std::mem::take(&mut self.id), tells_all: true, ..Self::default() };
+                *self = Self {
+                    id: std::mem::take(&mut self.id),
+                    tells_all: true,
+                    ..Self::default()
+                };
                 return;
             }
             Some(_) => {
@@ -55,13 +68,20 @@ impl Client {
         self.epoch = response.member_epoch;
         self.tells_all = false;
         if let Some(assignment) = response.assignment {
-            self.reads = assignment.topic_partitions.into_iter().flat_map(|topic| topic.partitions).collect();
+            self.reads = assignment
+                .topic_partitions
+                .into_iter()
+                .flat_map(|topic| topic.partitions)
+                .collect();
         }
     }
 }
 
 fn check(clients: &[Client], seed: u64) {
-    let mut all: Vec<i32> = clients.iter().flat_map(|client| client.reads.clone()).collect();
+    let mut all: Vec<i32> = clients
+        .iter()
+        .flat_map(|client| client.reads.clone())
+        .collect();
     all.sort_unstable();
     let mut once = all.clone();
     once.dedup();
@@ -98,7 +118,9 @@ fn no_partition_has_two_readers_and_in_the_end_each_has_one() {
                     h.refuse(ErrorCode::NotEnoughReplicas);
                 }
                 h.commit();
-                let Some(Response::ConsumerGroupHeartbeat(response)) = h.answer(token) else { panic!() };
+                let Some(Response::ConsumerGroupHeartbeat(response)) = h.answer(token) else {
+                    panic!()
+                };
                 // Some responses are lost.
                 match rng.below(6) {
                     0 => client.tells_all = true,
@@ -111,7 +133,8 @@ fn no_partition_has_two_readers_and_in_the_end_each_has_one() {
         }
         for _ in 0..12 {
             for client in &mut clients {
-                let Response::ConsumerGroupHeartbeat(response) = h.call(1, "c", client.request()) else {
+                let Response::ConsumerGroupHeartbeat(response) = h.call(1, "c", client.request())
+                else {
                     panic!()
                 };
                 client.learn(response);
@@ -119,10 +142,22 @@ fn no_partition_has_two_readers_and_in_the_end_each_has_one() {
             check(&clients, seed);
         }
         let read: usize = clients.iter().map(|client| client.reads.len()).sum();
-        assert_eq!(read, if clients.is_empty() { 0 } else { PARTITIONS }, "seed {seed}: {clients:?}");
+        assert_eq!(
+            read,
+            if clients.is_empty() { 0 } else { PARTITIONS },
+            "seed {seed}: {clients:?}"
+        );
         let (least, most) = (
-            clients.iter().map(|client| client.reads.len()).min().unwrap_or(0),
-            clients.iter().map(|client| client.reads.len()).max().unwrap_or(0),
+            clients
+                .iter()
+                .map(|client| client.reads.len())
+                .min()
+                .unwrap_or(0),
+            clients
+                .iter()
+                .map(|client| client.reads.len())
+                .max()
+                .unwrap_or(0),
         );
         assert!(most - least <= 1, "seed {seed}: {clients:?}");
     }

@@ -9,7 +9,10 @@ use tabmq_protocol::batch::batches;
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 
 const NOW: Instant = Instant(0);
-const LOG: LogId = LogId { topic_id: TopicId(Uuid::from_u128(77)), partition: PartitionIndex(3) };
+const LOG: LogId = LogId {
+    topic_id: TopicId(Uuid::from_u128(77)),
+    partition: PartitionIndex(3),
+};
 
 /// A log in its folder.
 struct Rig {
@@ -23,19 +26,31 @@ impl Rig {
     /// `committed`: the checkpointed high watermark.
     fn open(id: LogId, disk: Shared, committed: Offset) -> Result<Rig, IoError> {
         let folder = RefCell::new(Folder::open(Box::new(disk.clone()), true)?);
-        let polled = std::pin::pin!(open_logs(&folder, NOW)).poll(&mut Context::from_waker(Waker::noop()));
-        let Poll::Ready(Ok(mut opened)) = polled else { panic!("a folder opens at once") };
+        let polled =
+            std::pin::pin!(open_logs(&folder, NOW)).poll(&mut Context::from_waker(Waker::noop()));
+        let Poll::Ready(Ok(mut opened)) = polled else {
+            panic!("a folder opens at once")
+        };
         let mut folder = folder.into_inner();
         folder.tell_logs(&mut opened);
         let mut found: LogOpening = opened.logs.remove(&id).unwrap_or_default();
         found.note_stored(committed);
-        let config = LogConfig { segment_bytes: 900, tail_bytes: 0, ..LogConfig::default() };
+        let config = LogConfig {
+            segment_bytes: 900,
+            tail_bytes: 0,
+            ..LogConfig::default()
+        };
         let (mut log, ops, reports) = PartitionLog::recover(id, config, found, NOW);
         for op in ops {
             log.io_done(&run(&mut folder, op));
         }
         let reports = reports.len() + folder.take_set_aside().len();
-        Ok(Rig { disk, folder, log, reports })
+        Ok(Rig {
+            disk,
+            folder,
+            log,
+            reports,
+        })
     }
 
     fn filled(id: LogId, rng: &mut Rng) -> Rig {
@@ -53,7 +68,9 @@ impl Rig {
             for _ in 0..=rng.below(3) {
                 batch.push(0, None, Some(&rng.next_u64().to_be_bytes()), &[]);
             }
-            self.log.append_as_leader(&batch.build(), LeaderEpoch(1), NOW).unwrap();
+            self.log
+                .append_as_leader(&batch.build(), LeaderEpoch(1), NOW)
+                .unwrap();
         }
         self.settle();
     }
@@ -74,8 +91,16 @@ impl Rig {
     fn served(&mut self) -> Vec<Option<Bytes>> {
         let end = self.log.log_end_offset();
         let read = |at| {
-            let bytes =
-                self.log.supply(&self.folder.read(self.log.id(), at, 1).unwrap(), at, end, 1, true).ok()?;
+            let bytes = self
+                .log
+                .supply(
+                    &self.folder.read(self.log.id(), at, 1).unwrap(),
+                    at,
+                    end,
+                    1,
+                    true,
+                )
+                .ok()?;
             assert_eq!(batches(&bytes).count(), 1);
             Some(bytes)
         };
@@ -94,7 +119,10 @@ fn damage_to_any_file_costs_only_the_damaged_batches_and_a_replica_can_fetch_the
         let rng = &mut Rng::new(seed);
         let mut whole = Rig::filled(LOG, rng);
         let (written, end, mut image) = (whole.served(), whole.log.log_end_offset(), whole.image());
-        let file = *image.keys().nth(rng.below(image.len() as u64) as usize).unwrap();
+        let file = *image
+            .keys()
+            .nth(rng.below(image.len() as u64) as usize)
+            .unwrap();
         let (at, is_flip) = (rng.below(image[&file].len() as u64) as usize, seed % 8 > 2);
         let mut left = image.clone();
         match seed % 8 {
@@ -105,36 +133,61 @@ fn damage_to_any_file_costs_only_the_damaged_batches_and_a_replica_can_fetch_the
         let case = format!("seed {seed}, {file:?}, byte {at}");
         let disk = Shared::with(image.clone());
         let Ok(mut rig) = Rig::open(LOG, disk.clone(), end) else {
-            assert!(file == FileId::INDEX && disk.0.borrow().files == image, "{case}");
+            assert!(
+                file == FileId::INDEX && disk.0.borrow().files == image,
+                "{case}"
+            );
             continue;
         };
         // A missing end reads as zeros, which may be what was there.
-        left.insert(file, [image.get(&file).map_or(&[][..], |bytes| bytes), &[0; 9]].concat());
-        let expected =
-            Vec::from_iter(written.iter().map(|batch| batch.clone().filter(|batch| has(&left, batch))));
+        left.insert(
+            file,
+            [image.get(&file).map_or(&[][..], |bytes| bytes), &[0; 9]].concat(),
+        );
+        let expected = Vec::from_iter(
+            written
+                .iter()
+                .map(|batch| batch.clone().filter(|batch| has(&left, batch))),
+        );
         assert!(rig.log.log_end_offset() >= end, "{case}");
         assert_eq!(rig.served()[..expected.len()], expected, "{case}");
         for (offset, batch) in (0..).map(Offset).zip(&expected) {
             let is_hole = rig.log.holes().iter().any(|hole| hole.contains(&offset));
             // Opening does not read the older chunks.
-            assert!(is_hole == batch.is_none() || (is_flip && !is_hole), "{case}: {offset}");
+            assert!(
+                is_hole == batch.is_none() || (is_flip && !is_hole),
+                "{case}: {offset}"
+            );
         }
 
         let mut only = Rig::open(LOG, Shared::with(rig.image()), end).unwrap();
         only.write(rng);
         let again = Rig::open(LOG, only.disk.clone(), end).unwrap().served();
-        assert!(again == only.served() && again.starts_with(&expected), "{case}");
+        assert!(
+            again == only.served() && again.starts_with(&expected),
+            "{case}"
+        );
 
-        let Some(from) = rig.log.damaged_from() else { continue };
+        let Some(from) = rig.log.damaged_from() else {
+            continue;
+        };
         rig.log.truncate_to(from);
         rig.settle();
-        assert_eq!((rig.log.damaged_from(), rig.log.log_end_offset()), (None, from), "{case}");
+        assert_eq!(
+            (rig.log.damaged_from(), rig.log.log_end_offset()),
+            (None, from),
+            "{case}"
+        );
         while let Some(Some(batch)) = written.get(rig.log.log_end_offset().0 as usize) {
             rig.log.append_as_follower(batch, NOW).unwrap();
         }
         rig.settle();
         let mut repaired = Rig::open(LOG, disk, end).unwrap();
-        assert_eq!((repaired.served(), repaired.log.damaged_from()), (written, None), "{case}");
+        assert_eq!(
+            (repaired.served(), repaired.log.damaged_from()),
+            (written, None),
+            "{case}"
+        );
     }
 }
 
@@ -154,7 +207,11 @@ fn a_copy_of_a_busy_folder_has_all_earlier_records_and_tells_what_it_lacks() {
         assert!(index_first.reports > 0, "seed {seed}");
         let mut index_last = copy(early, &busy.image());
         assert!(index_last.served().starts_with(&before), "seed {seed}");
-        assert_eq!(index_last.log.damaged_from(), Some(Offset(before.len() as i64)), "seed {seed}");
+        assert_eq!(
+            index_last.log.damaged_from(),
+            Some(Offset(before.len() as i64)),
+            "seed {seed}"
+        );
     }
 }
 
@@ -181,7 +238,14 @@ fn a_write_of_the_metadata_log_that_a_power_cut_has_torn_is_left_out() {
         rig.write(rng);
         let mut image = rig.image();
         image.insert(FileId::INDEX, index);
-        image.values_mut().next_back().unwrap().iter_mut().rev().take(30).for_each(|byte| *byte = 0);
+        image
+            .values_mut()
+            .next_back()
+            .unwrap()
+            .iter_mut()
+            .rev()
+            .take(30)
+            .for_each(|byte| *byte = 0);
         let mut rig = Rig::open(LogId::METADATA, Shared::with(image), Offset::ZERO).unwrap();
         assert_eq!(rig.served(), before, "seed {seed}");
     }
@@ -193,11 +257,20 @@ fn truncated_records_do_not_come_back_after_the_index_has_forgotten_them() {
         let rng = &mut Rng::new(seed);
         let mut rig = Rig::filled(LOG, rng);
         for _ in 0..2 {
-            rig.log.truncate_to(Offset(rng.below(rig.log.log_end_offset().0 as u64 + 1) as i64));
+            rig.log.truncate_to(Offset(
+                rng.below(rig.log.log_end_offset().0 as u64 + 1) as i64
+            ));
             rig.settle();
             for _ in 0..rng.below(2) * 4 {
                 let value = vec![0; 3000].into();
-                run(&mut rig.folder, IoOp::WriteMeta { key: "filler".to_owned(), value, flush: false });
+                run(
+                    &mut rig.folder,
+                    IoOp::WriteMeta {
+                        key: "filler".to_owned(),
+                        value,
+                        flush: false,
+                    },
+                );
             }
             let left = rig.served();
             rig = Rig::open(LOG, rig.disk, Offset::ZERO).unwrap();

@@ -41,7 +41,11 @@ struct Shared(Rc<RefCell<Disk>>);
 
 impl Shared {
     fn with(files: Image) -> Shared {
-        Shared(Rc::new(RefCell::new(Disk { synced: files.clone(), files, ..Disk::default() })))
+        Shared(Rc::new(RefCell::new(Disk {
+            synced: files.clone(),
+            files,
+            ..Disk::default()
+        })))
     }
 
     fn open(&self) -> Folder {
@@ -49,18 +53,33 @@ impl Shared {
     }
 
     fn data_bytes(&self) -> usize {
-        self.0.borrow().files.range(FileId::FIRST_DATA..).map(|(_, bytes)| bytes.len()).sum()
+        self.0
+            .borrow()
+            .files
+            .range(FileId::FIRST_DATA..)
+            .map(|(_, bytes)| bytes.len())
+            .sum()
     }
 }
 
 impl Files for Shared {
     fn list(&mut self) -> Result<Vec<(FileId, u64)>, IoError> {
-        Ok(self.0.borrow().files.iter().map(|(file, bytes)| (*file, bytes.len() as u64)).collect())
+        Ok(self
+            .0
+            .borrow()
+            .files
+            .iter()
+            .map(|(file, bytes)| (*file, bytes.len() as u64))
+            .collect())
     }
 
     fn read(&mut self, file: FileId, at: u64, into: &mut [u8]) -> Result<(), IoError> {
         let disk = self.0.borrow();
-        let bytes = disk.files.get(&file).and_then(|bytes| bytes.get(at as usize..)).unwrap_or_default();
+        let bytes = disk
+            .files
+            .get(&file)
+            .and_then(|bytes| bytes.get(at as usize..))
+            .unwrap_or_default();
         let size = bytes.len().min(into.len());
         into[..size].copy_from_slice(&bytes[..size]);
         Ok(())
@@ -69,9 +88,17 @@ impl Files for Shared {
     fn write(&mut self, file: FileId, at: u64, bytes: &[u8]) -> Result<(), IoError> {
         let (disk, at) = (&mut *self.0.borrow_mut(), at as usize);
         let fails = std::mem::take(&mut disk.fails_next_write);
-        let room = disk.capacity.map_or(usize::MAX, |capacity| capacity.saturating_sub(disk.used()));
-        let written = if fails { bytes.len() / 2 } else { bytes.len().min(room) };
-        for size in [0, 1, written / 2, written.saturating_sub(1), written].map(|size| size.min(written)) {
+        let room = disk
+            .capacity
+            .map_or(usize::MAX, |capacity| capacity.saturating_sub(disk.used()));
+        let written = if fails {
+            bytes.len() / 2
+        } else {
+            bytes.len().min(room)
+        };
+        for size in
+            [0, 1, written / 2, written.saturating_sub(1), written].map(|size| size.min(written))
+        {
             let stored = disk.files.entry(file).or_default();
             stored.resize(stored.len().max(at + size), 0);
             stored[at..at + size].copy_from_slice(&bytes[..size]);
@@ -85,7 +112,12 @@ impl Files for Shared {
     }
 
     fn truncate(&mut self, file: FileId, size: u64) -> Result<(), IoError> {
-        self.0.borrow_mut().files.entry(file).or_default().truncate(size as usize);
+        self.0
+            .borrow_mut()
+            .files
+            .entry(file)
+            .or_default()
+            .truncate(size as usize);
         Ok(())
     }
 
@@ -121,7 +153,9 @@ impl Files for Shared {
 
     fn free_bytes(&mut self) -> u64 {
         let disk = self.0.borrow();
-        disk.capacity.map_or(u64::MAX, |capacity| capacity.saturating_sub(disk.used()) as u64)
+        disk.capacity.map_or(u64::MAX, |capacity| {
+            capacity.saturating_sub(disk.used()) as u64
+        })
     }
 }
 
@@ -130,15 +164,27 @@ fn run(folder: &mut Folder, op: IoOp) -> IoResult {
 }
 
 fn chunk(base: i64, size: u64) -> Chunk {
-    Chunk { base: Offset(base), bytes: vec![base as u8; size as usize].into() }
+    Chunk {
+        base: Offset(base),
+        bytes: vec![base as u8; size as usize].into(),
+    }
 }
 
 fn row(base: i64) -> SegmentRow {
-    SegmentRow { base: Offset(base), bytes: vec![base as u8; 3].into() }
+    SegmentRow {
+        base: Offset(base),
+        bytes: vec![base as u8; 3].into(),
+    }
 }
 
 fn append(log: LogId, chunks: Vec<Chunk>, rows: Vec<SegmentRow>, flush: bool) -> IoOp {
-    IoOp::Append { log, chunks, rows, flush, claim: Claim::None }
+    IoOp::Append {
+        log,
+        chunks,
+        rows,
+        flush,
+        claim: Claim::None,
+    }
 }
 
 fn random_write(rng: &mut Rng, model: &MemoryStorage) -> IoOp {
@@ -148,29 +194,56 @@ fn random_write(rng: &mut Rng, model: &MemoryStorage) -> IoOp {
     let to = from + rng.below(8) as i64;
     let rows = Vec::from_iter((rng.below(5) == 0).then(|| row(if kind < 14 { end } else { from })));
     let count = rng.below(5) as i64;
-    let mut chunks = |bases: Range<i64>| bases.step_by(2).map(|base| chunk(base, rng.below(30))).collect();
+    let mut chunks = |bases: Range<i64>| {
+        bases
+            .step_by(2)
+            .map(|base| chunk(base, rng.below(30)))
+            .collect()
+    };
     match kind {
         0..14 => append(log, chunks(end..end + count), rows, false),
-        14 => {
-            IoOp::Truncate { log, to: Offset(to), keep: Vec::pop(&mut chunks(from..to.min(from + 1))), rows }
-        }
+        14 => IoOp::Truncate {
+            log,
+            to: Offset(to),
+            keep: Vec::pop(&mut chunks(from..to.min(from + 1))),
+            rows,
+        },
         15 | 16 => {
             let (chunks, gone) = (chunks(from..to), vec![Offset(to)]);
-            IoOp::Rewrite { log, from: Offset(from), to: Offset(to), chunks, rows, gone }
+            IoOp::Rewrite {
+                log,
+                from: Offset(from),
+                to: Offset(to),
+                chunks,
+                rows,
+                gone,
+            }
         }
-        17 => IoOp::DeleteBefore { log, before: Offset(from) },
+        17 => IoOp::DeleteBefore {
+            log,
+            before: Offset(from),
+        },
         18 if count == 0 => IoOp::DeleteLog { log },
-        _ => IoOp::WriteMeta { key: format!("key {count}"), value: chunk(to, 5).bytes, flush: false },
+        _ => IoOp::WriteMeta {
+            key: format!("key {count}"),
+            value: chunk(to, 5).bytes,
+            flush: false,
+        },
     }
 }
 
 fn state_of(folder: &mut Folder) -> String {
-    let chunks = [first_log(), second_log()].map(|log| folder.read(log, ALL.start, usize::MAX).unwrap());
+    let chunks =
+        [first_log(), second_log()].map(|log| folder.read(log, ALL.start, usize::MAX).unwrap());
     format!("{chunks:?} {:?}", folder.index.contents.inventory())
 }
 
 fn state_in(model: &mut MemoryStorage) -> String {
-    format!("{:?} {:?}", [first_log(), second_log()].map(|log| model.chunks(log)), model.inventory())
+    format!(
+        "{:?} {:?}",
+        [first_log(), second_log()].map(|log| model.chunks(log)),
+        model.inventory()
+    )
 }
 
 struct OnDisk(Shared, RefCell<Folder>);
@@ -196,20 +269,36 @@ fn a_folder_keeps_the_storage_contract() {
     let disk = Shared::default();
     let mut subject = OnDisk(disk.clone(), disk.open().into());
     let check = std::pin::pin!(conformance::check(&mut subject));
-    assert_eq!(check.poll(&mut Context::from_waker(Waker::noop())), Poll::Ready(Ok(())));
+    assert_eq!(
+        check.poll(&mut Context::from_waker(Waker::noop())),
+        Poll::Ready(Ok(()))
+    );
 }
 
 #[test]
 fn a_folder_reads_as_memory_does_and_frees_what_is_deleted() {
     for seed in 0..100 {
-        let (mut rng, disk, mut model) = (Rng::new(seed), Shared::default(), MemoryStorage::default());
+        let (mut rng, disk, mut model) =
+            (Rng::new(seed), Shared::default(), MemoryStorage::default());
         let mut folder = disk.open();
         for _ in 0..200 {
             let op = random_write(&mut rng, &model);
-            assert_eq!(run(&mut folder, op.clone()), model.execute(op), "seed {seed}");
+            assert_eq!(
+                run(&mut folder, op.clone()),
+                model.execute(op),
+                "seed {seed}"
+            );
             let (from, bytes_max) = (Offset(rng.below(60) as i64), rng.below(200) as usize);
-            let read = IoOp::Read { log: first_log(), from, bytes_max };
-            assert_eq!(run(&mut folder, read.clone()), model.execute(read), "seed {seed}");
+            let read = IoOp::Read {
+                log: first_log(),
+                from,
+                bytes_max,
+            };
+            assert_eq!(
+                run(&mut folder, read.clone()),
+                model.execute(read),
+                "seed {seed}"
+            );
             if rng.below(30) == 0 {
                 folder = disk.open();
             }
@@ -219,14 +308,18 @@ fn a_folder_reads_as_memory_does_and_frees_what_is_deleted() {
             run(&mut folder, IoOp::DeleteLog { log });
         }
         assert_eq!(disk.data_bytes(), 0, "seed {seed}");
-        assert!(disk.0.borrow().files[&FileId::INDEX].len() < 8192, "seed {seed}");
+        assert!(
+            disk.0.borrow().files[&FileId::INDEX].len() < 8192,
+            "seed {seed}"
+        );
     }
 }
 
 #[test]
 fn a_process_that_ends_at_any_step_leaves_an_operation_whole_or_not_at_all() {
     for seed in 0..15 {
-        let (mut rng, disk, mut model) = (Rng::new(seed), Shared::default(), MemoryStorage::default());
+        let (mut rng, disk, mut model) =
+            (Rng::new(seed), Shared::default(), MemoryStorage::default());
         let mut folder = disk.open();
         for _ in 0..80 {
             let (op, before) = (random_write(&mut rng, &model), state_in(&mut model));
@@ -239,7 +332,11 @@ fn a_process_that_ends_at_any_step_leaves_an_operation_whole_or_not_at_all() {
                 let found = state_of(&mut reopened);
                 assert!(found == before || found == after, "seed {seed}: {op:?}");
                 assert_eq!(run(&mut reopened, op.clone()), IoResult::Done);
-                assert_eq!(state_of(&mut left.open()), after, "seed {seed}: {op:?} again");
+                assert_eq!(
+                    state_of(&mut left.open()),
+                    after,
+                    "seed {seed}: {op:?} again"
+                );
             }
         }
     }
@@ -253,7 +350,12 @@ fn a_disk_that_is_full_at_any_byte_refuses_records_loses_none_and_takes_them_aft
         let used = disk.0.borrow().used();
         disk.0.borrow_mut().capacity = Some(used + room);
         for base in 0.. {
-            let op = append(log, vec![chunk(base, 150)], vec![row(base - base % 4)], false);
+            let op = append(
+                log,
+                vec![chunk(base, 150)],
+                vec![row(base - base % 4)],
+                false,
+            );
             let result = run(&mut folder, op.clone());
             if result == IoResult::Failed(IoError::QuotaExceeded) {
                 break;
@@ -263,13 +365,33 @@ fn a_disk_that_is_full_at_any_byte_refuses_records_loses_none_and_takes_them_aft
         folder.look_for_room();
         assert!(folder.is_full(), "room {room}");
         let (chunks, rows) = (vec![chunk(0, 300)], vec![row(0)]);
-        let commit = IoOp::Append { log: second_log(), chunks, rows, flush: true, claim: Claim::Half };
-        assert_eq!(run(&mut folder, commit.clone()), model.execute(commit), "room {room}");
+        let commit = IoOp::Append {
+            log: second_log(),
+            chunks,
+            rows,
+            flush: true,
+            claim: Claim::Half,
+        };
+        assert_eq!(
+            run(&mut folder, commit.clone()),
+            model.execute(commit),
+            "room {room}"
+        );
         folder = disk.open();
         assert_eq!(state_of(&mut folder), state_in(&mut model), "room {room}");
-        assert_eq!(run(&mut folder, IoOp::DeleteLog { log }), IoResult::Done, "room {room}");
+        assert_eq!(
+            run(&mut folder, IoOp::DeleteLog { log }),
+            IoResult::Done,
+            "room {room}"
+        );
         folder.look_for_room();
-        assert_eq!(run(&mut folder, append(log, vec![chunk(0, 150)], vec![row(0)], false)), IoResult::Done);
+        assert_eq!(
+            run(
+                &mut folder,
+                append(log, vec![chunk(0, 150)], vec![row(0)], false)
+            ),
+            IoResult::Done
+        );
     }
 }
 
@@ -280,9 +402,19 @@ fn a_power_cut_spares_what_was_flushed_and_a_log_goes_on_after_it() {
         let (mut folder, flushed) = (disk.open(), rng.below(20) as i64);
         let all: Vec<Chunk> = (0..20).map(|base| chunk(base, 10)).collect();
         for (base, chunk) in (0..).zip(&all) {
-            run(&mut folder, append(log, vec![chunk.clone()], vec![row(base - base % 6)], base == flushed));
+            run(
+                &mut folder,
+                append(
+                    log,
+                    vec![chunk.clone()],
+                    vec![row(base - base % 6)],
+                    base == flushed,
+                ),
+            );
         }
-        let Disk { mut files, synced, .. } = disk.0.take();
+        let Disk {
+            mut files, synced, ..
+        } = disk.0.take();
         for (file, bytes) in &mut files {
             let safe = synced.get(file).map_or(0, Vec::len);
             bytes.truncate(safe + rng.below((bytes.len() - safe) as u64 + 1) as usize);
@@ -290,10 +422,24 @@ fn a_power_cut_spares_what_was_flushed_and_a_log_goes_on_after_it() {
         let left = Shared::with(files);
         let mut folder = left.open();
         let found = folder.read(log, ALL.start, usize::MAX).unwrap();
-        assert_eq!(found[..=flushed as usize], all[..=flushed as usize], "seed {seed}");
+        assert_eq!(
+            found[..=flushed as usize],
+            all[..=flushed as usize],
+            "seed {seed}"
+        );
         let next = chunk(found.last().unwrap().base.0 + 1, 7);
-        assert_eq!(run(&mut folder, append(log, vec![next.clone()], Vec::new(), false)), IoResult::Done);
-        assert_eq!(left.open().read(log, next.base, 1).unwrap(), [next], "seed {seed}");
+        assert_eq!(
+            run(
+                &mut folder,
+                append(log, vec![next.clone()], Vec::new(), false)
+            ),
+            IoResult::Done
+        );
+        assert_eq!(
+            left.open().read(log, next.base, 1).unwrap(),
+            [next],
+            "seed {seed}"
+        );
     }
 }
 
@@ -302,9 +448,18 @@ fn retention_frees_the_files_of_its_segments() {
     let (disk, log) = (Shared::default(), first_log());
     let mut folder = disk.open();
     for base in 0..3 {
-        run(&mut folder, append(log, vec![chunk(base, 4)], vec![row(base)], false));
+        run(
+            &mut folder,
+            append(log, vec![chunk(base, 4)], vec![row(base)], false),
+        );
     }
-    run(&mut folder, IoOp::DeleteBefore { log, before: Offset(2) });
+    run(
+        &mut folder,
+        IoOp::DeleteBefore {
+            log,
+            before: Offset(2),
+        },
+    );
     assert_eq!(disk.data_bytes(), LABEL_BYTES as usize + 20);
 }
 
@@ -313,7 +468,10 @@ fn a_damaged_or_missing_index_is_refused_and_nothing_is_changed() {
     let disk = Shared::default();
     let mut folder = disk.open();
     for base in 0..3 {
-        run(&mut folder, append(first_log(), vec![chunk(base, 4)], vec![row(base)], false));
+        run(
+            &mut folder,
+            append(first_log(), vec![chunk(base, 4)], vec![row(base)], false),
+        );
     }
     let whole = disk.0.take().files;
     for byte in (0..whole[&FileId::INDEX].len() / 2).map(Some).chain([None]) {
@@ -323,7 +481,10 @@ fn a_damaged_or_missing_index_is_refused_and_nothing_is_changed() {
             None => drop(files.remove(&FileId::INDEX)),
         }
         let damaged = Shared::with(files.clone());
-        assert!(Folder::open(Box::new(damaged.clone()), true).is_err(), "byte {byte:?}");
+        assert!(
+            Folder::open(Box::new(damaged.clone()), true).is_err(),
+            "byte {byte:?}"
+        );
         assert_eq!(damaged.0.borrow().files, files);
     }
 }

@@ -24,7 +24,10 @@ pub fn to_queues(sections: &Sections) -> Result<Message, Error> {
         return Err(Condition::DECODE_ERROR.because("message has no body"));
     };
     check(sections)?;
-    let mut message = Message { properties: properties(sections)?, ..Message::default() };
+    let mut message = Message {
+        properties: properties(sections)?,
+        ..Message::default()
+    };
     let mut written = Vec::with_capacity(256);
     codec::write_properties(&mut written, &message.properties);
     check_size(written.len())?;
@@ -43,11 +46,16 @@ pub fn modified(all: &Value) -> Table {
     let mut headers = annotations(all);
     for (key, value) in all.entries() {
         if let Some(name) = name(key).filter(|name| TYPED.len() + name.len() <= SHORT_BYTES_MAX)
-            && headers.get(&name).is_some_and(|field| values::value(field) != *value)
+            && headers
+                .get(&name)
+                .is_some_and(|field| values::value(field) != *value)
         {
             let mut encoded = Vec::new();
             value.write(&mut encoded);
-            headers.set([TYPED.as_bytes(), &name].concat(), Field::Binary(encoded.into()));
+            headers.set(
+                [TYPED.as_bytes(), &name].concat(),
+                Field::Binary(encoded.into()),
+            );
         }
     }
     headers
@@ -57,11 +65,17 @@ pub fn modified(all: &Value) -> Table {
 fn annotations(annotations: &Value) -> Table {
     let mut headers = Table::default();
     for (key, value) in annotations.entries() {
-        let Some(name) = name(key).filter(|name| name.starts_with(b"x-")) else { continue };
+        let Some(name) = name(key).filter(|name| name.starts_with(b"x-")) else {
+            continue;
+        };
         let is_internal = name.starts_with(b"x-basic-")
-            || [CC, EXCHANGE, ROUTING_KEY, deaths::HEADER].iter().any(|own| name == own);
+            || [CC, EXCHANGE, ROUTING_KEY, deaths::HEADER]
+                .iter()
+                .any(|own| name == own);
         if name == deaths::ANNOTATION {
-            headers.0.extend(deaths::header(value).map(|all| (deaths::HEADER.into(), all)));
+            headers
+                .0
+                .extend(deaths::header(value).map(|all| (deaths::HEADER.into(), all)));
         } else if !is_internal {
             headers.0.extend(field(value).map(|field| (name, field)));
         }
@@ -72,13 +86,16 @@ fn annotations(annotations: &Value) -> Table {
 fn check(sections: &Sections) -> Result<(), Error> {
     check_size(sections.payload.len() - sections.body.len())?;
     if entries(sections) > ENTRIES_MAX {
-        let text = format!("a message has more than {ENTRIES_MAX} annotations and application properties");
+        let text =
+            format!("a message has more than {ENTRIES_MAX} annotations and application properties");
         return Err(Condition::MESSAGE_SIZE_EXCEEDED.because(text));
     }
     match sections.annotations.get(CC) {
         None => Ok(()),
         Some(Value::List(keys)) if keys.iter().all(|key| matches!(key, Value::String(_))) => Ok(()),
-        Some(_) => Err(Condition::INVALID_FIELD.because("the annotation 'x-cc' must be a list of strings")),
+        Some(_) => {
+            Err(Condition::INVALID_FIELD.because("the annotation 'x-cc' must be a list of strings"))
+        }
     }
 }
 
@@ -90,19 +107,34 @@ fn check_size(bytes: usize) -> Result<(), Error> {
     if bytes <= PROPERTIES_BYTES_MAX {
         return Ok(());
     }
-    let text = format!("a message has {bytes} bytes outside its body, and may have {PROPERTIES_BYTES_MAX}");
+    let text = format!(
+        "a message has {bytes} bytes outside its body, and may have {PROPERTIES_BYTES_MAX}"
+    );
     Err(Condition::MESSAGE_SIZE_EXCEEDED.because(text))
 }
 
 fn properties(sections: &Sections) -> Result<Properties, Error> {
-    let (get, annotation) = (|at| sections.properties.get(at), |name| sections.annotations.get(name));
-    let basic = |name| annotation(name).and_then(Value::as_integer).and_then(|n| u8::try_from(n).ok());
+    let (get, annotation) = (
+        |at| sections.properties.get(at),
+        |name| sections.annotations.get(name),
+    );
+    let basic = |name| {
+        annotation(name)
+            .and_then(Value::as_integer)
+            .and_then(|n| u8::try_from(n).ok())
+    };
     let is_durable = match sections.header.get(header::DURABLE) {
         Value::Null => basic("x-basic-delivery-mode") == Some(2),
         _ => sections.header.flag(header::DURABLE)?,
     };
-    let priority = sections.header.number(header::PRIORITY)?.map(|n| n.min(255) as u8);
-    let ttl = sections.header.number(header::TTL)?.map(|ms| ms.to_string().into());
+    let priority = sections
+        .header
+        .number(header::PRIORITY)?
+        .map(|n| n.min(255) as u8);
+    let ttl = sections
+        .header
+        .number(header::TTL)?
+        .map(|ms| ms.to_string().into());
     Ok(Properties {
         content_type: short(get(property::CONTENT_TYPE)),
         content_encoding: short(get(property::CONTENT_ENCODING)),
@@ -130,8 +162,10 @@ pub(super) fn headers(sections: &Sections) -> Table {
         }
     };
     add("CC".into(), sections.annotations.get(CC).and_then(field));
-    for (name, at) in [("x-message-id", property::MESSAGE_ID), ("x-correlation-id", property::CORRELATION_ID)]
-    {
+    for (name, at) in [
+        ("x-message-id", property::MESSAGE_ID),
+        ("x-correlation-id", property::CORRELATION_ID),
+    ] {
         match sections.properties.get(at) {
             Value::Binary(id) => add(name.into(), Some(Field::Binary(id.clone()))),
             Value::String(id) if id.len() > SHORT_BYTES_MAX => {
@@ -170,7 +204,9 @@ fn reply_to(address: &Bytes) -> Option<Bytes> {
 pub(super) fn user_id(sections: &Sections) -> Result<Option<Bytes>, Error> {
     match sections.properties.get(property::USER_ID) {
         Value::Null => Ok(None),
-        Value::Binary(id) | Value::String(id) if id.len() <= SHORT_BYTES_MAX => Ok(Some(id.clone())),
+        Value::Binary(id) | Value::String(id) if id.len() <= SHORT_BYTES_MAX => {
+            Ok(Some(id.clone()))
+        }
         _ => Err(Condition::INVALID_FIELD.because("user-id must be a binary of at most 255 bytes")),
     }
 }

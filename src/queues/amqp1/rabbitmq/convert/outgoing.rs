@@ -21,7 +21,9 @@ const TYPED_HEADERS_MAX: usize = 256;
 /// The payload of a transfer.
 pub fn from_queues(delivery: &Delivery) -> Bytes {
     let (message, sections) = (&*delivery.message, original(&delivery.message));
-    let bare = sections.as_ref().map(|sections| &sections.payload[sections.bare..]);
+    let bare = sections
+        .as_ref()
+        .map(|sections| &sections.payload[sections.bare..]);
     let annotations = annotations(delivery, sections.as_ref());
     let mut payload = Vec::with_capacity(256 + bare.unwrap_or(&message.body).len());
     header(delivery, annotations.get(deaths::ANNOTATION).is_some()).write(&mut payload);
@@ -37,7 +39,10 @@ pub fn from_queues(delivery: &Delivery) -> Bytes {
 pub fn bare_properties(message: &Message) -> (Fields, Value) {
     match original(message) {
         Some(sections) => (sections.properties, sections.application_properties),
-        None => (properties(&message.properties), application_properties(message)),
+        None => (
+            properties(&message.properties),
+            application_properties(message),
+        ),
     }
 }
 
@@ -53,8 +58,15 @@ fn original(message: &Message) -> Option<Sections> {
 fn header(delivery: &Delivery, has_died: bool) -> Value {
     let properties = &delivery.message.properties;
     let narrow = |number: u64| Value::Uint(number.try_into().unwrap_or(u32::MAX));
-    let ttl = properties.expiration.as_ref().and_then(|ms| std::str::from_utf8(ms).ok()?.parse().ok());
-    let failures = delivery.extra_headers.get(FAILURES).and_then(Field::as_integer).unwrap_or(0);
+    let ttl = properties
+        .expiration
+        .as_ref()
+        .and_then(|ms| std::str::from_utf8(ms).ok()?.parse().ok());
+    let failures = delivery
+        .extra_headers
+        .get(FAILURES)
+        .and_then(Field::as_integer)
+        .unwrap_or(0);
     let fields = vec![
         Value::Bool(properties.is_persistent()),
         properties.priority.map_or(Value::Null, Value::Ubyte),
@@ -68,12 +80,18 @@ fn header(delivery: &Delivery, has_died: bool) -> Value {
 /// The sender's own annotations, and each header with `x-` that its sections do not explain.
 fn annotations(delivery: &Delivery, sections: Option<&Sections>) -> Value {
     let message = &*delivery.message;
-    let mut all = sections.map_or_else(Vec::new, |sections| sections.annotations.entries().to_vec());
+    let mut all =
+        sections.map_or_else(Vec::new, |sections| sections.annotations.entries().to_vec());
     let mut sent = None;
     for (at, (name, field)) in headers(message).iter().enumerate() {
-        let Some((key, value)) = annotation(name, field) else { continue };
-        let is_own =
-            |sections| sent.get_or_insert_with(|| incoming::headers(sections)).get(name) == Some(field);
+        let Some((key, value)) = annotation(name, field) else {
+            continue;
+        };
+        let is_own = |sections| {
+            sent.get_or_insert_with(|| incoming::headers(sections))
+                .get(name)
+                == Some(field)
+        };
         if at >= SEARCHED_HEADERS_MAX {
             all.push((Value::Symbol(key), value));
         } else if !sections.is_some_and(is_own) {
@@ -84,25 +102,46 @@ fn annotations(delivery: &Delivery, sections: Option<&Sections>) -> Value {
     for (name, value) in typed(message) {
         set(name, value);
     }
-    for (name, value) in delivery.extra_headers.0.iter().filter_map(|(name, field)| annotation(name, field)) {
+    for (name, value) in delivery
+        .extra_headers
+        .0
+        .iter()
+        .filter_map(|(name, field)| annotation(name, field))
+    {
         set(name, value);
     }
-    if let Some(kind) = message.properties.kind.as_ref().filter(|_| sections.is_none()) {
+    if let Some(kind) = message
+        .properties
+        .kind
+        .as_ref()
+        .filter(|_| sections.is_none())
+    {
         set(BASIC_TYPE.into(), Value::String(utf8(kind)));
     }
     set(EXCHANGE.into(), Value::string(&*message.exchange));
-    set(ROUTING_KEY.into(), Value::String(utf8(&message.routing_key)));
+    set(
+        ROUTING_KEY.into(),
+        Value::String(utf8(&message.routing_key)),
+    );
     Value::Map(all)
 }
 
 /// The modified annotations that have kept their types, unless their headers have changed since.
 fn typed(message: &Message) -> impl Iterator<Item = (Bytes, Value)> {
-    let all = headers(message).iter().filter(|(name, _)| name.starts_with(TYPED.as_bytes()));
+    let all = headers(message)
+        .iter()
+        .filter(|(name, _)| name.starts_with(TYPED.as_bytes()));
     all.take(TYPED_HEADERS_MAX).filter_map(|(name, encoded)| {
-        let Field::Binary(encoded) = encoded else { return None };
-        let (name, value) = (name.slice(TYPED.len()..), Reader::new(encoded).value().ok()?);
-        (name.starts_with(b"x-") && *message.properties.headers.as_ref()?.get(&name)? == field(&value)?)
-            .then(|| (utf8(&name), value))
+        let Field::Binary(encoded) = encoded else {
+            return None;
+        };
+        let (name, value) = (
+            name.slice(TYPED.len()..),
+            Reader::new(encoded).value().ok()?,
+        );
+        (name.starts_with(b"x-")
+            && *message.properties.headers.as_ref()?.get(&name)? == field(&value)?)
+        .then(|| (utf8(&name), value))
     })
 }
 
@@ -121,11 +160,16 @@ fn annotation(name: &Bytes, field: &Field) -> Option<(Bytes, Value)> {
     if name == "CC" && matches!(field, Field::Array(_)) {
         return Some((CC.into(), value(field)));
     }
-    (name.starts_with(b"x-") && !is_hidden(name) && name != FAILURES).then(|| (utf8(name), value(field)))
+    (name.starts_with(b"x-") && !is_hidden(name) && name != FAILURES)
+        .then(|| (utf8(name), value(field)))
 }
 
 fn headers(message: &Message) -> &[(Bytes, Field)] {
-    message.properties.headers.as_ref().map_or(&[], |headers| &headers.0)
+    message
+        .properties
+        .headers
+        .as_ref()
+        .map_or(&[], |headers| &headers.0)
 }
 
 /// For a message of another protocol.
@@ -139,8 +183,13 @@ fn write_bare(message: &Message, to: &mut Vec<u8>) {
         Value::described(code::APPLICATION_PROPERTIES, application_properties).write(to);
     }
     // With any section before the body, a publisher could claim a `user-id` that was not checked.
-    let is_encoded = message.properties.kind.as_ref().is_some_and(|kind| kind == ENCODED)
-        && Sections::read(message.body.clone()).is_ok_and(|it| it.body.start == 0 && !it.parts.is_empty());
+    let is_encoded = message
+        .properties
+        .kind
+        .as_ref()
+        .is_some_and(|kind| kind == ENCODED)
+        && Sections::read(message.body.clone())
+            .is_ok_and(|it| it.body.start == 0 && !it.parts.is_empty());
     match is_encoded {
         true => to.extend_from_slice(&message.body),
         false => Value::described(code::DATA, Value::Binary(message.body.clone())).write(to),
@@ -154,13 +203,31 @@ fn properties(properties: &Properties) -> Fields {
     let mut fields = Fields::new(code::PROPERTIES);
     for (at, value) in [
         (property::MESSAGE_ID, properties.message_id.as_ref().map(id)),
-        (property::USER_ID, properties.user_id.clone().map(Value::Binary)),
-        (property::REPLY_TO, properties.reply_to.as_ref().map(address)),
-        (property::CORRELATION_ID, properties.correlation_id.as_ref().map(id)),
-        (property::CONTENT_TYPE, properties.content_type.as_ref().map(symbol)),
-        (property::CONTENT_ENCODING, properties.content_encoding.as_ref().map(symbol)),
+        (
+            property::USER_ID,
+            properties.user_id.clone().map(Value::Binary),
+        ),
+        (
+            property::REPLY_TO,
+            properties.reply_to.as_ref().map(address),
+        ),
+        (
+            property::CORRELATION_ID,
+            properties.correlation_id.as_ref().map(id),
+        ),
+        (
+            property::CONTENT_TYPE,
+            properties.content_type.as_ref().map(symbol),
+        ),
+        (
+            property::CONTENT_ENCODING,
+            properties.content_encoding.as_ref().map(symbol),
+        ),
         (property::CREATION_TIME, properties.timestamp.map(timestamp)),
-        (property::GROUP_ID, properties.app_id.as_ref().map(|id| Value::String(utf8(id)))),
+        (
+            property::GROUP_ID,
+            properties.app_id.as_ref().map(|id| Value::String(utf8(id))),
+        ),
     ] {
         fields.set(at, value.unwrap_or_default());
     }
@@ -168,8 +235,10 @@ fn properties(properties: &Properties) -> Fields {
 }
 
 fn application_properties(message: &Message) -> Value {
-    let entries =
-        headers(message).iter().filter(|(name, _)| !name.starts_with(b"x-")).filter_map(|(name, field)| {
+    let entries = headers(message)
+        .iter()
+        .filter(|(name, _)| !name.starts_with(b"x-"))
+        .filter_map(|(name, field)| {
             let value = match field {
                 Field::Array(_) | Field::Table(_) => return None,
                 Field::Text(text) if text.len() > STRING_BYTES_MAX => Value::Binary(text.clone()),

@@ -11,7 +11,9 @@ use serde_amqp::Value as Their;
 use tabmq_base::time::Instant;
 use tabmq_queues::amqp1::{ENCODED, SECTIONS, drop_sections, shown_body};
 use tabmq_queues::death::{Death, dead_letter};
-use tabmq_queues::{DeathReason, Delivery, FAILURES, Message, Properties, Table, Value as Field, codec};
+use tabmq_queues::{
+    DeathReason, Delivery, FAILURES, Message, Properties, Table, Value as Field, codec,
+};
 
 use super::incoming::{ENTRIES_MAX, PROPERTIES_BYTES_MAX};
 use super::*;
@@ -40,12 +42,15 @@ fn deliver(message: &Message, extra_headers: Table) -> Bytes {
 }
 
 fn receive(message: &Message, extra_headers: Table) -> theirs::Message<Body<Their>> {
-    serde_amqp::from_slice::<Deserializable<_>>(&deliver(message, extra_headers)).unwrap().0
+    serde_amqp::from_slice::<Deserializable<_>>(&deliver(message, extra_headers))
+        .unwrap()
+        .0
 }
 
 fn annotation<'a>(message: &'a theirs::Message<Body<Their>>, name: &str) -> Option<&'a Their> {
     let mut all = message.message_annotations.as_ref()?.0.iter();
-    all.find(|(key, _)| **key == name.into()).map(|(_, value)| value)
+    all.find(|(key, _)| **key == name.into())
+        .map(|(_, value)| value)
 }
 
 /// One section before `DATA`.
@@ -77,7 +82,14 @@ fn sample() -> Vec<u8> {
         .insert("char", 'c')
         .insert("k".repeat(256), 1);
     let message = theirs::Message::builder()
-        .header(theirs::Header::builder().durable(true).priority(7).ttl(60).delivery_count(9).build())
+        .header(
+            theirs::Header::builder()
+                .durable(true)
+                .priority(7)
+                .ttl(60)
+                .delivery_count(9)
+                .build(),
+        )
         .message_annotations(annotations.build())
         .properties(properties.build())
         .application_properties(application.build())
@@ -113,30 +125,62 @@ fn a_message_gets_the_properties_of_0_9_1() {
         ..Properties::default()
     };
     assert_eq!(message.properties, expected);
-    assert_eq!((&message.body[..], shown_body(&message)), (&b"\0\x53\x77\xa1\x04text"[..], &b"text"[..]));
+    assert_eq!(
+        (&message.body[..], shown_body(&message)),
+        (&b"\0\x53\x77\xa1\x04text"[..], &b"text"[..])
+    );
 }
 
 #[test]
 fn a_dead_letter_keeps_its_bare_message_and_the_types_of_its_annotations() {
-    let mut message =
-        Message { exchange: "first".into(), routing_key: "k".into(), ..publish(&sample()).unwrap() };
-    message.properties.headers.as_mut().unwrap().set("x-changed", Field::text("modified"));
+    let mut message = Message {
+        exchange: "first".into(),
+        routing_key: "k".into(),
+        ..publish(&sample()).unwrap()
+    };
+    message
+        .properties
+        .headers
+        .as_mut()
+        .unwrap()
+        .set("x-changed", Field::text("modified"));
     let (reason, time, exchange) = (DeathReason::Expired, Instant(9_000), "dead".into());
     let dead = dead_letter(
         &message,
-        Death { queue: "q", reason, time, exchange, key: None, has_died_before: false },
+        Death {
+            queue: "q",
+            reason,
+            time,
+            exchange,
+            key: None,
+            has_died_before: false,
+        },
     );
     let bare = Sections::read(sample().into()).unwrap().bare;
     assert!(deliver(&dead, Table::default()).ends_with(&sample()[bare..]));
 
-    let extra = [(FAILURES, Field::I64(2)), ("x-stream-offset", Field::I64(3))];
+    let extra = [
+        (FAILURES, Field::I64(2)),
+        ("x-stream-offset", Field::I64(3)),
+    ];
     // serde_amqp can't read an array of maps, so the deaths are read with our own reader.
     let mut without_deaths = dead.clone();
-    without_deaths.properties.headers.as_mut().unwrap().remove("x-death");
+    without_deaths
+        .properties
+        .headers
+        .as_mut()
+        .unwrap()
+        .remove("x-death");
     let received = receive(&without_deaths, extra.into_iter().collect());
     assert_eq!(
         received.header,
-        Some(theirs::Header::builder().durable(true).priority(7).delivery_count(2).build())
+        Some(
+            theirs::Header::builder()
+                .durable(true)
+                .priority(7)
+                .delivery_count(2)
+                .build()
+        )
     );
     for (name, expected) in [
         ("x-own", Some(Their::Symbol("s".into()))),
@@ -159,8 +203,11 @@ fn a_dead_letter_keeps_its_bare_message_and_the_types_of_its_annotations() {
 
 #[test]
 fn a_message_of_0_9_1_gets_sections() {
-    let headers =
-        [("a", Field::text([0xff])), ("list", Field::Array(vec![])), ("x-routing-key", Field::Void)];
+    let headers = [
+        ("a", Field::text([0xff])),
+        ("list", Field::Array(vec![])),
+        ("x-routing-key", Field::Void),
+    ];
     let properties = Properties {
         headers: Some(headers.into_iter().collect()),
         expiration: Some("9999999999".into()),
@@ -170,17 +217,32 @@ fn a_message_of_0_9_1_gets_sections() {
         kind: Some("order".into()),
         ..Properties::default()
     };
-    let message =
-        Message { routing_key: vec![0xff].into(), properties, body: "x".into(), ..Message::default() };
+    let message = Message {
+        routing_key: vec![0xff].into(),
+        properties,
+        body: "x".into(),
+        ..Message::default()
+    };
     let received = receive(&message, Table::default());
-    assert_eq!(annotation(&received, "x-routing-key"), Some(&"\u{fffd}".into()));
+    assert_eq!(
+        annotation(&received, "x-routing-key"),
+        Some(&"\u{fffd}".into())
+    );
     assert_eq!(annotation(&received, "x-basic-type"), Some(&"order".into()));
     let header = received.header.unwrap();
-    assert_eq!((header.durable, header.ttl, header.first_acquirer), (false, Some(u32::MAX), true));
-    let expected = theirs::Properties::builder().message_id(Uuid::from([0xab; 16])).reply_to("/queues/a%2Fb");
-    assert_eq!(received.properties, Some(expected.creation_time(Timestamp::from(i64::MAX)).build()));
-    let expected =
-        theirs::ApplicationProperties::builder().insert("a", serde_amqp::primitives::Binary::from([0xff]));
+    assert_eq!(
+        (header.durable, header.ttl, header.first_acquirer),
+        (false, Some(u32::MAX), true)
+    );
+    let expected = theirs::Properties::builder()
+        .message_id(Uuid::from([0xab; 16]))
+        .reply_to("/queues/a%2Fb");
+    assert_eq!(
+        received.properties,
+        Some(expected.creation_time(Timestamp::from(i64::MAX)).build())
+    );
+    let expected = theirs::ApplicationProperties::builder()
+        .insert("a", serde_amqp::primitives::Binary::from([0xff]));
     assert_eq!(received.application_properties, Some(expected.build()));
     assert!(received.body.is_data());
 }
@@ -189,35 +251,67 @@ fn a_message_of_0_9_1_gets_sections() {
 fn a_consumer_sees_no_user_id_that_was_not_checked() {
     let claim = |id| with(code::PROPERTIES, Value::List(vec![Value::Null, id]));
     let forged = claim(Value::Binary("root".into()));
-    let properties = Properties { kind: Some(ENCODED.into()), ..Properties::default() };
-    let in_body = Message { properties, body: forged.clone().into(), ..Message::default() };
+    let properties = Properties {
+        kind: Some(ENCODED.into()),
+        ..Properties::default()
+    };
+    let in_body = Message {
+        properties,
+        body: forged.clone().into(),
+        ..Message::default()
+    };
     let mut in_sections = publish(&forged).unwrap();
     in_sections.properties.user_id = None;
     for message in [in_body, in_sections] {
         assert_eq!(receive(&message, Table::default()).properties, None);
     }
-    assert_eq!(publish(&claim(Value::string("root"))).unwrap().properties.user_id.unwrap(), "root");
+    assert_eq!(
+        publish(&claim(Value::string("root")))
+            .unwrap()
+            .properties
+            .user_id
+            .unwrap(),
+        "root"
+    );
     for id in [Value::Binary(vec![b'r'; 256].into()), Value::symbol("root")] {
-        assert_eq!(publish(&claim(id)).unwrap_err().condition, Condition::INVALID_FIELD);
+        assert_eq!(
+            publish(&claim(id)).unwrap_err().condition,
+            Condition::INVALID_FIELD
+        );
     }
 }
 
 #[test]
 fn a_consumer_sees_only_the_servers_exchange_however_many_headers_there_are() {
-    let keys = [Value::symbol(EXCHANGE), Value::symbol(EXCHANGE), Value::string(EXCHANGE)];
+    let keys = [
+        Value::symbol(EXCHANGE),
+        Value::symbol(EXCHANGE),
+        Value::string(EXCHANGE),
+    ];
     let own = Value::Map(keys.map(|key| (key, Value::string("own"))).into());
     let mut message = publish(&with(code::MESSAGE_ANNOTATIONS, own)).unwrap();
     let more = (0..20_000).map(|at| (format!("x-{at}").into(), Field::Void));
     let headers = message.properties.headers.as_mut().unwrap();
-    headers.0.extend(more.chain([(EXCHANGE.into(), Field::Void)]));
-    let annotations = Sections::read(deliver(&message, Table::default())).unwrap().annotations;
-    assert_eq!((annotations.entries().len(), annotations.get(EXCHANGE)), (20_002, Some(&Value::string(""))));
+    headers
+        .0
+        .extend(more.chain([(EXCHANGE.into(), Field::Void)]));
+    let annotations = Sections::read(deliver(&message, Table::default()))
+        .unwrap()
+        .annotations;
+    assert_eq!(
+        (annotations.entries().len(), annotations.get(EXCHANGE)),
+        (20_002, Some(&Value::string("")))
+    );
 }
 
 #[test]
 fn what_the_queues_cannot_hold_is_refused() {
-    let annotated =
-        |name: &str, value| with(code::MESSAGE_ANNOTATIONS, Value::Map(vec![(Value::symbol(name), value)]));
+    let annotated = |name: &str, value| {
+        with(
+            code::MESSAGE_ANNOTATIONS,
+            Value::Map(vec![(Value::symbol(name), value)]),
+        )
+    };
     let entries = |count| {
         let all = (0..count).map(|at: usize| (Value::string(at.to_string()), Value::Null));
         with(code::APPLICATION_PROPERTIES, Value::Map(all.collect()))
@@ -230,8 +324,14 @@ fn what_the_queues_cannot_hold_is_refused() {
             Condition::MESSAGE_SIZE_EXCEEDED,
         ),
         // Each has 2 bytes here, and 9 in a table.
-        (annotated("x-grows", Value::List(vec![Value::Ulong(1); 20_000])), Condition::MESSAGE_SIZE_EXCEEDED),
-        (annotated("x-cc", Value::string("key")), Condition::INVALID_FIELD),
+        (
+            annotated("x-grows", Value::List(vec![Value::Ulong(1); 20_000])),
+            Condition::MESSAGE_SIZE_EXCEEDED,
+        ),
+        (
+            annotated("x-cc", Value::string("key")),
+            Condition::INVALID_FIELD,
+        ),
         (b"\0\x53\x70\x45".to_vec(), Condition::DECODE_ERROR),
     ] {
         assert_eq!(publish(&payload).unwrap_err().condition, expected);
@@ -251,7 +351,10 @@ fn any_value() -> impl Strategy<Value = Value> {
     ];
     leaf.prop_recursive(3, 12, 4, |inner| {
         let map = prop::collection::vec((inner.clone(), inner.clone()), 0..4).prop_map(Value::Map);
-        prop_oneof![map, prop::collection::vec(inner, 0..4).prop_map(Value::List)]
+        prop_oneof![
+            map,
+            prop::collection::vec(inner, 0..4).prop_map(Value::List)
+        ]
     })
 }
 

@@ -18,7 +18,11 @@ pub fn percent_encoded(name: &[u8]) -> String {
 pub fn percent_decoded(mut text: &[u8]) -> Option<Vec<u8>> {
     let mut name = Vec::with_capacity(text.len());
     while let Some(byte) = text.split_off_first() {
-        name.push(if *byte == b'%' { hex_byte(text.split_off(..2)?)? } else { *byte });
+        name.push(if *byte == b'%' {
+            hex_byte(text.split_off(..2)?)?
+        } else {
+            *byte
+        });
     }
     Some(name)
 }
@@ -28,7 +32,9 @@ pub fn urn(uuid: &[u8; 16]) -> String {
     let mut text = String::from(URN);
     for (at, byte) in uuid.iter().enumerate() {
         text.extend(matches!(at, 4 | 6 | 8 | 10).then_some('-'));
-        text.extend([byte >> 4, byte & 15].map(|digit| char::from(b"0123456789abcdef"[usize::from(digit)])));
+        text.extend(
+            [byte >> 4, byte & 15].map(|digit| char::from(b"0123456789abcdef"[usize::from(digit)])),
+        );
     }
     text
 }
@@ -46,5 +52,7 @@ pub(super) fn uuid(text: &[u8]) -> Option<[u8; 16]> {
 }
 
 fn hex_byte(digits: &[u8]) -> Option<u8> {
-    digits.iter().try_fold(0, |byte, digit| Some(byte << 4 | char::from(*digit).to_digit(16)? as u8))
+    digits.iter().try_fold(0, |byte, digit| {
+        Some(byte << 4 | char::from(*digit).to_digit(16)? as u8)
+    })
 }

@@ -26,7 +26,8 @@ pub struct Filters {
 
 /// Of two filters that exclude each other, the later one counts. SQL excludes the filters on properties.
 pub fn read(filter_set: &Value) -> Filters {
-    let (mut filters, mut by_properties, mut by_sql) = (Filters::default(), ByProperties::default(), None);
+    let (mut filters, mut by_properties, mut by_sql) =
+        (Filters::default(), ByProperties::default(), None);
     for (key, filter) in filter_set.entries().iter().rev() {
         let (descriptor, value) = match filter {
             Value::Described(described) => (&described.0, &described.1),
@@ -57,20 +58,32 @@ pub fn read(filter_set: &Value) -> Filters {
 
 fn add_argument(arguments: &mut Table, descriptor: &Value, value: &Value) -> Option<()> {
     let text = |value: &Value| value.as_text().cloned().map(Field::Text);
-    let (name, argument) = match (descriptor.as_str()?.strip_prefix("rabbitmq:stream-")?, value) {
-        ("offset-spec", Value::Timestamp(ms)) => {
-            ("x-stream-offset", Field::Timestamp((*ms).max(0) as u64 / 1000))
-        }
-        ("offset-spec", Value::Ulong(n)) => ("x-stream-offset", Field::I64((*n).min(i64::MAX as u64) as i64)),
-        ("offset-spec", _) => {
-            ("x-stream-offset", text(value).or(value.as_integer().filter(|n| *n >= 0).map(Field::I64))?)
-        }
-        ("filter", Value::List(all) | Value::Array(all)) => {
-            ("x-stream-filter", Field::Array(all.iter().filter_map(text).collect()))
-        }
+    let (name, argument) = match (
+        descriptor.as_str()?.strip_prefix("rabbitmq:stream-")?,
+        value,
+    ) {
+        ("offset-spec", Value::Timestamp(ms)) => (
+            "x-stream-offset",
+            Field::Timestamp((*ms).max(0) as u64 / 1000),
+        ),
+        ("offset-spec", Value::Ulong(n)) => (
+            "x-stream-offset",
+            Field::I64((*n).min(i64::MAX as u64) as i64),
+        ),
+        ("offset-spec", _) => (
+            "x-stream-offset",
+            text(value).or(value.as_integer().filter(|n| *n >= 0).map(Field::I64))?,
+        ),
+        ("filter", Value::List(all) | Value::Array(all)) => (
+            "x-stream-filter",
+            Field::Array(all.iter().filter_map(text).collect()),
+        ),
         ("filter", _) => ("x-stream-filter", text(value)?),
         ("match-unfiltered", Value::Bool(is)) => ("x-stream-match-unfiltered", Field::Bool(*is)),
         _ => return None,
     };
-    arguments.get(name).is_none().then(|| arguments.set(name, argument))
+    arguments
+        .get(name)
+        .is_none()
+        .then(|| arguments.set(name, argument))
 }

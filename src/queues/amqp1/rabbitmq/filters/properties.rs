@@ -36,14 +36,17 @@ impl ByProperties {
 
     /// `None` if the filter is wrong, or its section already has one.
     pub fn add(&mut self, descriptor: u64, filter: &Value) -> Option<()> {
-        let fields = Some(filter.entries()).filter(|it| (1..=FIELDS_MAX).contains(&it.len()))?.iter();
+        let fields = Some(filter.entries())
+            .filter(|it| (1..=FIELDS_MAX).contains(&it.len()))?
+            .iter();
         match descriptor {
             code::PROPERTIES_FILTER if self.properties.is_empty() => {
                 let tests = fields.map(|(key, value)| Some((index(key, value)?, Test::of(value)?)));
                 self.properties = tests.collect::<Option<_>>()?;
             }
             code::APPLICATION_PROPERTIES_FILTER if self.application.is_empty() => {
-                let tests = fields.map(|(key, value)| Some((key.as_text()?.clone(), Test::of(value)?)));
+                let tests =
+                    fields.map(|(key, value)| Some((key.as_text()?.clone(), Test::of(value)?)));
                 self.application = tests.collect::<Option<_>>()?;
             }
             _ => return None,
@@ -55,9 +58,19 @@ impl ByProperties {
 impl MessageFilter for ByProperties {
     fn matches(&self, message: &Message, _: Instant, steps: &mut u64) -> bool {
         let (properties, application) = read(message, steps);
-        let find = |name| application.entries().iter().find(|(key, _)| key.as_text() == Some(name));
-        self.properties.iter().all(|(at, test)| test.passes(properties.get(*at)))
-            && self.application.iter().all(|(name, test)| find(name).is_some_and(|(_, it)| test.passes(it)))
+        let find = |name| {
+            application
+                .entries()
+                .iter()
+                .find(|(key, _)| key.as_text() == Some(name))
+        };
+        self.properties
+            .iter()
+            .all(|(at, test)| test.passes(properties.get(*at)))
+            && self
+                .application
+                .iter()
+                .all(|(name, test)| find(name).is_some_and(|(_, it)| test.passes(it)))
     }
 }
 
@@ -74,11 +87,17 @@ pub(super) fn read(message: &Message, steps: &mut u64) -> (Fields, Value) {
 /// The index of a property, if it can have this value.
 fn index(name: &Value, value: &Value) -> Option<usize> {
     use property::*;
-    let name = name.as_str().filter(|name| !name.contains('_'))?.replace('-', "_");
+    let name = name
+        .as_str()
+        .filter(|name| !name.contains('_'))?
+        .replace('-', "_");
     let at = PROPERTIES.iter().position(|known| *known == name)?;
     let fits = match at {
         MESSAGE_ID | CORRELATION_ID => {
-            matches!(value, Value::Ulong(_) | Value::Uuid(_) | Value::Binary(_) | Value::String(_))
+            matches!(
+                value,
+                Value::Ulong(_) | Value::Uuid(_) | Value::Binary(_) | Value::String(_)
+            )
         }
         USER_ID => matches!(value, Value::Binary(_)),
         CONTENT_TYPE | CONTENT_ENCODING => matches!(value, Value::Symbol(_)),
@@ -92,7 +111,9 @@ fn index(name: &Value, value: &Value) -> Option<usize> {
 impl Test {
     /// `None` for an unknown modifier.
     fn of(value: &Value) -> Option<Self> {
-        let Value::String(text) = value else { return Some(Self::Equal(value.clone())) };
+        let Value::String(text) = value else {
+            return Some(Self::Equal(value.clone()));
+        };
         Some(match text[..] {
             [b'&', b'p', b':', ..] => Self::Prefix(text.slice(3..)),
             [b'&', b's', b':', ..] => Self::Suffix(text.slice(3..)),
@@ -127,7 +148,11 @@ pub(super) fn bytes(value: &Value) -> Option<&[u8]> {
 }
 
 pub(super) fn integer(value: &Value) -> Option<i64> {
-    if let Value::Timestamp(ms) = value { Some(*ms) } else { value.as_integer() }
+    if let Value::Timestamp(ms) = value {
+        Some(*ms)
+    } else {
+        value.as_integer()
+    }
 }
 
 /// A float, or the nearest one to an integer.

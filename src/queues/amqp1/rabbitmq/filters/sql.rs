@@ -16,7 +16,13 @@ pub(super) struct BySql(Sql);
 impl BySql {
     /// RabbitMQ looks for this filter under one key only.
     pub fn of(key: &Value, filter: &Value) -> Option<Self> {
-        Sql::parse(filter.as_str().filter(|_| key.as_str() == Some("sql-filter"))?).ok().map(Self)
+        Sql::parse(
+            filter
+                .as_str()
+                .filter(|_| key.as_str() == Some("sql-filter"))?,
+        )
+        .ok()
+        .map(Self)
     }
 }
 

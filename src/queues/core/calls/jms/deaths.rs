@@ -31,9 +31,19 @@ impl Queues {
             && let Some(entry) = queue.take_held(held.message)
         {
             if let Some(cause) = cause {
-                queue.selection.causes.insert(held.message, Bytes::copy_from_slice(cause));
+                queue
+                    .selection
+                    .causes
+                    .insert(held.message, Bytes::copy_from_slice(cause));
             }
-            self.leave(held.queue, Entry { is_jms: true, ..entry }, Some(reason));
+            self.leave(
+                held.queue,
+                Entry {
+                    is_jms: true,
+                    ..entry
+                },
+                Some(reason),
+            );
         }
         self.resume(session);
         self.run();
@@ -41,10 +51,16 @@ impl Queues {
 
     /// Lets the messages of JMS expire that are behind the head.
     pub(in crate::calls) fn sweep(&mut self, id: QueueId) {
-        let Some(queue) = self.queues.get_mut(&id) else { return };
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
         let (mut expired, mut next, date) = (Vec::new(), NEVER, self.skew.date(self.now));
         for entry in queue.ready.iter().filter(|entry| entry.is_jms) {
-            if entry.deadline <= date { expired.push(entry) } else { next = next.min(entry.deadline) }
+            if entry.deadline <= date {
+                expired.push(entry)
+            } else {
+                next = next.min(entry.deadline)
+            }
         }
         let pause = SWEEP_PAUSE + Duration::from_millis(queue.ready.len() / SWEPT_PER_MS);
         (queue.selection.next_expiry, queue.selection.rests_until) = (next, self.now + pause);
@@ -65,32 +81,59 @@ impl Queues {
         old: &Message,
         cause: Option<Bytes>,
     ) {
-        let Some(queue) = self.queues.get(&id) else { return };
-        let (source, jms_id) = (Address::in_queue(&queue.name, old), &old.properties.message_id);
+        let Some(queue) = self.queues.get(&id) else {
+            return;
+        };
+        let (source, jms_id) = (
+            Address::in_queue(&queue.name, old),
+            &old.properties.message_id,
+        );
         if reason == DeathReason::Expired {
-            self.jms.notify(|| Notice::Expired(source.clone(), jms_id.clone()));
+            self.jms
+                .notify(|| Notice::Expired(source.clone(), jms_id.clone()));
         }
         let is_passing_subscriber = !source.kind.is_queue() && !queue.spec.durable;
-        if !old.properties.is_persistent() || is_passing_subscriber || &*queue.name == DEAD_LETTER_QUEUE {
+        if !old.properties.is_persistent()
+            || is_passing_subscriber
+            || &*queue.name == DEAD_LETTER_QUEUE
+        {
             return self.discard(id, entry, DropReason::Died(reason));
         }
         self.trace.dead_lettered(queue, entry.message, reason);
-        self.jms.notify(|| Notice::DeadLettered(source.clone(), jms_id.clone()));
+        self.jms
+            .notify(|| Notice::DeadLettered(source.clone(), jms_id.clone()));
         let letter = dead_letter(old, &source, reason, cause);
-        self.open_queue(&Address { kind: AddressKind::Queue, name: DEAD_LETTER_QUEUE.into() });
+        self.open_queue(&Address {
+            kind: AddressKind::Queue,
+            name: DEAD_LETTER_QUEUE.into(),
+        });
         self.store.journal.begin();
-        let placed =
-            self.place_at_destination(&letter, Origin { cause: Some(entry.message), ..Origin::jms() });
+        let placed = self.place_at_destination(
+            &letter,
+            Origin {
+                cause: Some(entry.message),
+                ..Origin::jms()
+            },
+        );
         self.replace_entry(id, *entry, Some(reason), placed);
         self.store.journal.end();
     }
 }
 
-fn dead_letter(old: &Message, source: &Address, reason: DeathReason, cause: Option<Bytes>) -> Message {
+fn dead_letter(
+    old: &Message,
+    source: &Address,
+    reason: DeathReason,
+    cause: Option<Bytes>,
+) -> Message {
     let expiration = fields::expiration(old);
     let expiry = || format!("java.lang.Throwable: Message Expired. Expiration:{expiration}").into();
     let cause = cause.or_else(|| (reason == DeathReason::Expired).then(expiry));
-    let mut letter = Message { exchange: "".into(), routing_key: DEAD_LETTER_QUEUE.into(), ..old.clone() };
+    let mut letter = Message {
+        exchange: "".into(),
+        routing_key: DEAD_LETTER_QUEUE.into(),
+        ..old.clone()
+    };
     letter.properties.expiration = None;
     let headers = letter.properties.headers.get_or_insert_default();
     headers.remove(fields::EXPIRATION);
@@ -99,6 +142,9 @@ fn dead_letter(old: &Message, source: &Address, reason: DeathReason, cause: Opti
         Some(cause) => headers.set(CAUSE, Value::Text(cause)),
         None => drop(headers.remove(CAUSE)),
     }
-    headers.set(fields::ORIGINAL_DESTINATION, Value::text(source.to_string()));
+    headers.set(
+        fields::ORIGINAL_DESTINATION,
+        Value::text(source.to_string()),
+    );
     letter
 }

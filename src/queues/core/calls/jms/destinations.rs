@@ -10,7 +10,8 @@ use crate::settings::{ExchangeSettings, QueueType};
 use crate::store::record;
 use crate::vhost::Exchange;
 use crate::{
-    Binding, Destination, Error, ErrorKind, ExchangeSpec, MessageView, Name, QueueSpec, Queues, Table, Value,
+    Binding, Destination, Error, ErrorKind, ExchangeSpec, MessageView, Name, QueueSpec, Queues,
+    Table, Value,
 };
 
 /// The most topics that are listed. Further ones work all the same.
@@ -19,10 +20,13 @@ const LISTED_TOPICS_MAX: usize = 10_000;
 impl Address {
     /// Refuses a name that no destination can have.
     pub fn check(&self) -> Result<(), Error> {
-        let is_reserved =
-            self.name.starts_with(Self::SUBSCRIPTION) || Self::parse(&self.name, self.kind) != *self;
+        let is_reserved = self.name.starts_with(Self::SUBSCRIPTION)
+            || Self::parse(&self.name, self.kind) != *self;
         if self.name.is_empty() || self.name.contains(['\r', '\n']) || is_reserved {
-            return refuse(format!("Invalid destination name: '{}'", self.name.escape_debug()));
+            return refuse(format!(
+                "Invalid destination name: '{}'",
+                self.name.escape_debug()
+            ));
         }
         check_length("a destination's name", self.key().as_bytes())
     }
@@ -34,7 +38,10 @@ impl Queues {
         address.check()?;
         match address.kind {
             // AMQP's clients wait for replies in such queues, which are not to be made again.
-            AddressKind::Queue if ["amq.gen-", REPLY_TO].iter().any(|it| address.name.starts_with(it)) => {}
+            AddressKind::Queue
+                if ["amq.gen-", REPLY_TO]
+                    .iter()
+                    .any(|it| address.name.starts_with(it)) => {}
             AddressKind::Queue if address.name.starts_with("amq.") => {
                 return refuse(format!(
                     "Invalid destination name: '{}' has the reserved prefix 'amq.'",
@@ -44,13 +51,16 @@ impl Queues {
             AddressKind::Queue => self.open_queue(address),
             AddressKind::Topic if address.is_advisory() || address.is_pattern() => {}
             AddressKind::Topic => {
-                if self.jms.topics.len() < LISTED_TOPICS_MAX && !self.jms.topics.contains_key(&address.name) {
+                if self.jms.topics.len() < LISTED_TOPICS_MAX
+                    && !self.jms.topics.contains_key(&address.name)
+                {
                     self.jms.topics.insert(address.name.clone(), 0);
                     self.jms.notify(|| Notice::Added(address.clone()));
                 }
             }
             AddressKind::TempQueue if self.lookup(self.jms.vhost(), &address.key()).is_some() => {}
-            AddressKind::TempTopic if self.exchange(self.jms.vhost(), &address.key()).is_some() => {}
+            AddressKind::TempTopic if self.exchange(self.jms.vhost(), &address.key()).is_some() => {
+            }
             // Java's exception reads the destination from this text.
             _ => return Err(ErrorKind::NotFound.because(address.to_string())),
         }
@@ -75,18 +85,40 @@ impl Queues {
     /// The scheduled messages, each with its due time, in that order.
     pub fn scheduled(&self) -> impl Iterator<Item = (Instant, MessageView<'_>)> {
         let queue = self.scheduler().and_then(|id| self.queues.get(&id));
-        let due = queue.and_then(|queue| if let Role::Delay(due) = &queue.role { Some(due) } else { None });
+        let due = queue.and_then(|queue| {
+            if let Role::Delay(due) = &queue.role {
+                Some(due)
+            } else {
+                None
+            }
+        });
         due.into_iter().flatten().map(|&(at, id)| {
-            (at, MessageView { id, message: self.store.message(id), redelivered: false, is_stored: true })
+            (
+                at,
+                MessageView {
+                    id,
+                    message: self.store.message(id),
+                    redelivered: false,
+                    is_stored: true,
+                },
+            )
         })
     }
 
     pub(super) fn open_queue(&mut self, address: &Address) {
-        let found = self.lookup(self.jms.vhost(), &address.name).map(|queue| (queue.id, queue.is_declared()));
+        let found = self
+            .lookup(self.jms.vhost(), &address.name)
+            .map(|queue| (queue.id, queue.is_declared()));
         if !matches!(found, Some((_, true))) && self.vhosts.contains_key(self.jms.vhost()) {
             // A queue hides the topic of its name.
             found.inspect(|(topic, _)| self.remove_queue(*topic, None));
-            let (id, spec) = (QueueId(self.next_id()), QueueSpec { durable: true, ..QueueSpec::default() });
+            let (id, spec) = (
+                QueueId(self.next_id()),
+                QueueSpec {
+                    durable: true,
+                    ..QueueSpec::default()
+                },
+            );
             let name = address.name.clone();
             self.insert_queue(Queue::new(
                 self.now,
@@ -101,7 +133,11 @@ impl Queues {
         }
         if let Some(topic) = address.virtual_topic() {
             let destination = Destination::Queue(address.name.clone());
-            let binding = Binding { destination, key: topic.binding_key(), arguments: Table::default() };
+            let binding = Binding {
+                destination,
+                key: topic.binding_key(),
+                arguments: Table::default(),
+            };
             self.store.define(
                 record::binding_key(self.jms.vhost(), &topic.exchange(), &binding),
                 record::binding(None),
@@ -111,15 +147,26 @@ impl Queues {
     }
 
     pub(super) fn scheduler(&self) -> Option<QueueId> {
-        self.vhosts.get(self.jms.vhost())?.exchanges.get(SCHEDULER)?.delayed
+        self.vhosts
+            .get(self.jms.vhost())?
+            .exchanges
+            .get(SCHEDULER)?
+            .delayed
     }
 
     pub(super) fn open_scheduler(&mut self) -> Result<QueueId, Error> {
         if self.exchange(self.jms.vhost(), SCHEDULER).is_none() {
             let arguments = Table::from_iter([("x-delayed-type", Value::text("direct"))]);
             let kind = "x-delayed-message".into();
-            let spec = ExchangeSpec { kind, durable: true, auto_delete: false, internal: true, arguments };
-            let settings = ExchangeSettings::new(exchange_named(self.jms.vhost(), SCHEDULER), &spec, None)?;
+            let spec = ExchangeSpec {
+                kind,
+                durable: true,
+                auto_delete: false,
+                internal: true,
+                arguments,
+            };
+            let settings =
+                ExchangeSettings::new(exchange_named(self.jms.vhost(), SCHEDULER), &spec, None)?;
             let id = QueueId(self.next_id());
             self.store.define(
                 record::key(record::EXCHANGE, &[self.jms.vhost(), SCHEDULER]),
@@ -132,14 +179,21 @@ impl Queues {
                 id,
             );
         }
-        self.scheduler()
-            .map_or_else(|| refuse(format!("an exchange of another type has the name {SCHEDULER}")), Ok)
+        self.scheduler().map_or_else(
+            || {
+                refuse(format!(
+                    "an exchange of another type has the name {SCHEDULER}"
+                ))
+            },
+            Ok,
+        )
     }
 
     /// Tells that a queue was made or deleted, if it is a destination that all may use.
     pub(in crate::calls) fn notify_queue(&mut self, queue: &Queue, notice: fn(Address) -> Notice) {
         if queue.role == Role::Plain && !queue.spec.exclusive && &*queue.vhost == self.jms.vhost() {
-            Address::of_queue(&queue.name).inspect(|address| self.jms.notify(|| notice(address.clone())));
+            Address::of_queue(&queue.name)
+                .inspect(|address| self.jms.notify(|| notice(address.clone())));
         }
     }
 }

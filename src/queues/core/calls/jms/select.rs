@@ -45,17 +45,27 @@ impl Queues {
     pub(in crate::calls) fn deliver_selected(&mut self, id: QueueId) -> bool {
         let (mut priority, mut at) = (i64::MAX, 0);
         loop {
-            let Some(queue) = self.queues.get(&id) else { return false };
-            let Some((&found, turns)) = queue.turns.range(..=priority).next_back() else { return false };
+            let Some(queue) = self.queues.get(&id) else {
+                return false;
+            };
+            let Some((&found, turns)) = queue.turns.range(..=priority).next_back() else {
+                return false;
+            };
             priority = found;
             let Some(&next) = turns.get(at) else {
-                let Some(lower) = priority.checked_sub(1) else { return false };
+                let Some(lower) = priority.checked_sub(1) else {
+                    return false;
+                };
                 (priority, at) = (lower, 0);
                 continue;
             };
             let turn = self.take_turn(id, next);
-            let Some(queue) = self.queues.get_mut(&id) else { return false };
-            let Some(turns) = queue.turns.get_mut(&priority) else { return false };
+            let Some(queue) = self.queues.get_mut(&id) else {
+                return false;
+            };
+            let Some(turns) = queue.turns.get_mut(&priority) else {
+                return false;
+            };
             match turn {
                 Turn::Took => {
                     turns.remove(at);
@@ -65,7 +75,9 @@ impl Queues {
                 Turn::Passed => at += 1,
                 Turn::Stalled => return false,
                 Turn::Ended => {
-                    self.consumers.entry(next).and_modify(|consumer| consumer.has_turn = false);
+                    self.consumers
+                        .entry(next)
+                        .and_modify(|consumer| consumer.has_turn = false);
                     turns.remove(at);
                     if turns.is_empty() {
                         queue.turns.remove(&priority);
@@ -76,13 +88,20 @@ impl Queues {
     }
 
     fn take_turn(&mut self, id: QueueId, next: ConsumerId) -> Turn {
-        let (Some(queue), Some(consumer)) = (self.queues.get(&id), self.consumers.get(&next)) else {
+        let (Some(queue), Some(consumer)) = (self.queues.get(&id), self.consumers.get(&next))
+        else {
             return Turn::Ended;
         };
-        let Some(session) = self.sessions.get_mut(&consumer.session) else { return Turn::Ended };
-        let (to, needs_ack, has_selector) =
-            (consumer.session, !consumer.spec.no_ack, consumer.search.selector.is_some());
-        let is_limited = session.credit.is_some() || needs_ack && queue.settings.kind == QueueType::Classic;
+        let Some(session) = self.sessions.get_mut(&consumer.session) else {
+            return Turn::Ended;
+        };
+        let (to, needs_ack, has_selector) = (
+            consumer.session,
+            !consumer.spec.no_ack,
+            consumer.search.selector.is_some(),
+        );
+        let is_limited =
+            session.credit.is_some() || needs_ack && queue.settings.kind == QueueType::Classic;
         if !queue.is_active(next) || consumer.is_full() {
             return Turn::Ended;
         }
@@ -92,11 +111,19 @@ impl Queues {
         }
         if session.is_far_ahead() && queue.ready.len() > 1 {
             session.stalled.insert(id);
-            return if has_selector { Turn::Passed } else { Turn::Stalled };
+            return if has_selector {
+                Turn::Passed
+            } else {
+                Turn::Stalled
+            };
         }
         let found = self.find(id, next);
-        let Some(entry) = self.entry_or_wait(id, found) else { return Turn::Passed };
-        let (Some(queue), Some(consumer)) = (self.queues.get_mut(&id), self.consumers.get_mut(&next)) else {
+        let Some(entry) = self.entry_or_wait(id, found) else {
+            return Turn::Passed;
+        };
+        let (Some(queue), Some(consumer)) =
+            (self.queues.get_mut(&id), self.consumers.get_mut(&next))
+        else {
             return Turn::Ended;
         };
         if has_expired(&entry, self.skew.date(self.now)) {
@@ -106,22 +133,30 @@ impl Queues {
         }
         consumer.unacked += u32::from(needs_ack);
         consumer.served_at = self.agenda.dispatched + 1;
-        let taken =
-            queue.selection.groups.take(next, &entry, !has_selector && queue.ready.by_level().count() == 1);
+        let taken = queue.selection.groups.take(
+            next,
+            &entry,
+            !has_selector && queue.ready.by_level().count() == 1,
+        );
         self.deliver(id, entry, to, Some(next), needs_ack);
         if let Some(session) = self.sessions.get_mut(&to) {
             session.use_credit(taken.is_first);
         }
-        taken.freed_from.inspect(|first| self.group_freed(id, *first));
+        taken
+            .freed_from
+            .inspect(|first| self.group_freed(id, *first));
         Turn::Took
     }
 
     /// The first ready entry that a consumer may take, or that has expired.
     fn find(&mut self, id: QueueId, consumer: ConsumerId) -> Found {
-        let (Some(queue), Some(state)) = (self.queues.get_mut(&id), self.consumers.get_mut(&consumer)) else {
+        let (Some(queue), Some(state)) =
+            (self.queues.get_mut(&id), self.consumers.get_mut(&consumer))
+        else {
             return Found::Nothing;
         };
-        let (search, selection, mut result) = (&mut state.search, &mut queue.selection, Found::Nothing);
+        let (search, selection, mut result) =
+            (&mut state.search, &mut queue.selection, Found::Nothing);
         if self.now < search.paused_until {
             return Found::Later;
         }
@@ -135,7 +170,10 @@ impl Queues {
                         continue;
                     }
                     None => {
-                        match onward.get_or_insert_with(|| entries.iter_from(search.from(level))).next() {
+                        match onward
+                            .get_or_insert_with(|| entries.iter_from(search.from(level)))
+                            .next()
+                        {
                             Some(entry) => entry,
                             None => break,
                         }
@@ -162,7 +200,9 @@ impl Queues {
                             search.refused = 0;
                             return Found::Entry(entry);
                         }
-                        Some(false) => search.pass_refused(&entry, self.now, self.agenda.delivered_at),
+                        Some(false) => {
+                            search.pass_refused(&entry, self.now, self.agenda.delivered_at)
+                        }
                         None => return Found::Waits,
                     }
                 }
@@ -189,12 +229,20 @@ impl Queues {
 
     /// Serves a queue's browsers, and ends the reads that its selectors have had.
     pub(in crate::calls) fn end_selection(&mut self, id: QueueId) {
-        let browsers = self.queues.get(&id).map(|queue| queue.selection.browsers.clone());
+        let browsers = self
+            .queues
+            .get(&id)
+            .map(|queue| queue.selection.browsers.clone());
         for browser in browsers.into_iter().flatten() {
             while self.show_next(id, browser).is_some() {}
         }
-        let Some(queue) = self.queues.get_mut(&id) else { return };
-        queue.selection.reads.retain(|message| self.store.redeem(*message).is_none());
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
+        queue
+            .selection
+            .reads
+            .retain(|message| self.store.redeem(*message).is_none());
         if !queue.selection.reads.is_empty() {
             self.agenda.waiting_queues.insert(id);
         }
@@ -203,12 +251,18 @@ impl Queues {
     /// `None` if the browser can't go on now.
     fn show_next(&mut self, id: QueueId, browser: ConsumerId) -> Option<()> {
         let (queue, consumer) = (self.queues.get_mut(&id)?, self.consumers.get_mut(&browser)?);
-        let ConsumerKind::Browser { before } = consumer.kind else { return None };
+        let ConsumerKind::Browser { before } = consumer.kind else {
+            return None;
+        };
         let (to, search) = (consumer.session, &mut consumer.search);
         let session = self.sessions.get_mut(&to)?;
         let next_of = |entries: &IdMap<Entry>| entries.iter_from(search.from(0)).next();
-        let next =
-            queue.ready.levels().chain([&queue.held]).filter_map(next_of).min_by_key(|entry| entry.message);
+        let next = queue
+            .ready
+            .levels()
+            .chain([&queue.held])
+            .filter_map(next_of)
+            .min_by_key(|entry| entry.message);
         let Some(entry) = next.filter(|entry| entry.message < before) else {
             self.agenda.send(to, session, Pending::Cancelled(browser));
             self.remove_consumer(browser);
@@ -221,15 +275,26 @@ impl Queues {
         let is_shown = (queue.is_delay() || !has_expired(&entry, self.skew.date(self.now)))
             && self.store.can_deliver(&entry);
         let (selector, selection) = (search.selector.as_deref(), &mut queue.selection);
-        let Some(is_selected) = selects(selector, &entry, &mut self.store, selection, &mut self.agenda)
-        else {
+        let Some(is_selected) = selects(
+            selector,
+            &entry,
+            &mut self.store,
+            selection,
+            &mut self.agenda,
+        ) else {
             return self.entry_or_wait(id, Found::Waits).map(drop);
         };
         search.pass(0, entry.message.0);
         if is_shown && is_selected {
-            let outgoing =
-                Outgoing { consumer: Some(browser), ..outgoing(&mut self.store, queue, &entry, 0) };
-            self.agenda.send(to, session, Pending::Delivery(outgoing.for_subscriber(&entry)));
+            let outgoing = Outgoing {
+                consumer: Some(browser),
+                ..outgoing(&mut self.store, queue, &entry, 0)
+            };
+            self.agenda.send(
+                to,
+                session,
+                Pending::Delivery(outgoing.for_subscriber(&entry)),
+            );
             session.use_credit(false);
             return Some(());
         }
@@ -255,7 +320,9 @@ fn selects(
     selection: &mut Selection,
     agenda: &mut Agenda,
 ) -> Option<bool> {
-    let Some(selector) = selector else { return Some(true) };
+    let Some(selector) = selector else {
+        return Some(true);
+    };
     let id = entry.message;
     if mutated(Mutation::UnreadMessageSelected) && store.message(id).is_none() {
         return Some(true);

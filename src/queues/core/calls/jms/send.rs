@@ -28,7 +28,8 @@ impl Queues {
 
     /// The checks of `send` alone, for a transaction. It makes the destination.
     pub fn check_send(&mut self, to: &Address, message: &Message) -> Result<(), Error> {
-        self.vhost(self.jms.vhost()).ok_or_else(|| no_vhost(self.jms.vhost()))?;
+        self.vhost(self.jms.vhost())
+            .ok_or_else(|| no_vhost(self.jms.vhost()))?;
         check_body(message, crate::Limits::JMS_BODY_BYTES_MAX)?;
         if Schedule::asked_by(self.skew.date(self.now), message)?.is_some() {
             self.open_scheduler()?;
@@ -38,10 +39,16 @@ impl Queues {
 
     /// False if a queue's length limit would refuse one of these sends, were they made together and none consumed meanwhile.
     pub fn has_room<'a>(&self, sends: impl Iterator<Item = (&'a Address, &'a Message)>) -> bool {
-        let Some(vhost) = self.vhosts.get(self.jms.vhost()) else { return true };
+        let Some(vhost) = self.vhosts.get(self.jms.vhost()) else {
+            return true;
+        };
         let mut added = SortedMap::<QueueId, (u64, u64)>::default();
-        let mut at_once =
-            sends.filter(|(_, it)| !matches!(Schedule::asked_by(self.skew.date(self.now), it), Ok(Some(_))));
+        let mut at_once = sends.filter(|(_, it)| {
+            !matches!(
+                Schedule::asked_by(self.skew.date(self.now), it),
+                Ok(Some(_))
+            )
+        });
         at_once.all(|(to, message)| {
             let message = addressed(message.clone(), to);
             let route = vhost.route(&message.exchange, &message, true, false);
@@ -49,7 +56,11 @@ impl Queues {
             queues
                 .filter(|queue| queue.settings.overflow != Overflow::DropHead)
                 .filter(|queue| {
-                    queue.selection.filter.as_ref().is_none_or(|it| it.admits(&message, None, &mut 0))
+                    queue
+                        .selection
+                        .filter
+                        .as_ref()
+                        .is_none_or(|it| it.admits(&message, None, &mut 0))
                 })
                 .all(|queue| {
                     let (count, bytes) = added.entry(queue.id).or_default();
@@ -65,25 +76,41 @@ impl Queues {
     }
 
     /// Sends or schedules a message that has passed `check_send`. With a ticket, one `Output::Confirm` follows.
-    pub fn send(&mut self, session: SessionId, to: &Address, message: Message, ticket: Option<u64>) {
+    pub fn send(
+        &mut self,
+        session: SessionId,
+        to: &Address,
+        message: Message,
+        ticket: Option<u64>,
+    ) {
         let message = addressed(message, to);
-        let origin = Origin { connection: Some(session.connection), ..Origin::jms() };
-        let schedule = Schedule::asked_by(self.skew.date(self.now), &message).ok().flatten();
-        let placed = match schedule.and_then(|schedule| Some((schedule, self.open_scheduler().ok()?))) {
-            Some((schedule, scheduler)) => {
-                let job = schedule.job(self.skew.date(self.now), message, &self.new_jms_id());
-                self.place_job(scheduler, &job, origin)
-            }
-            None => self.place_at_destination(&message, origin),
+        let origin = Origin {
+            connection: Some(session.connection),
+            ..Origin::jms()
         };
+        let schedule = Schedule::asked_by(self.skew.date(self.now), &message)
+            .ok()
+            .flatten();
+        let placed =
+            match schedule.and_then(|schedule| Some((schedule, self.open_scheduler().ok()?))) {
+                Some((schedule, scheduler)) => {
+                    let job = schedule.job(self.skew.date(self.now), message, &self.new_jms_id());
+                    self.place_job(scheduler, &job, origin)
+                }
+                None => self.place_at_destination(&message, origin),
+            };
         self.published(session, placed, ticket);
     }
 
     /// Sends an advisory to the subscriptions of its topic, or only to this one of them.
     pub fn advise(&mut self, topic: &Address, mut message: Message, only: Option<&str>) {
-        let Some(vhost) = self.vhosts.get(self.jms.vhost()) else { return };
-        (message.exchange, message.routing_key) =
-            (topic.exchange(), Bytes::copy_from_slice(topic.name.as_bytes()));
+        let Some(vhost) = self.vhosts.get(self.jms.vhost()) else {
+            return;
+        };
+        (message.exchange, message.routing_key) = (
+            topic.exchange(),
+            Bytes::copy_from_slice(topic.name.as_bytes()),
+        );
         let route = match only {
             Some(name) => Route::to(vhost.queues.get(name).copied()),
             None => vhost.route(&message.exchange, &message, true, self.trace.is_watched()),
@@ -97,10 +124,13 @@ impl Queues {
 
     /// Deletes the scheduled messages that are due in this time: all, or those of one job. Gives their number.
     pub fn unschedule(&mut self, job: Option<&[u8]>, due: impl RangeBounds<Instant>) -> usize {
-        let Some(mut queue) = self.scheduler().and_then(|id| self.queues.remove(&id)) else { return 0 };
+        let Some(mut queue) = self.scheduler().and_then(|id| self.queues.remove(&id)) else {
+            return 0;
+        };
         let group = job.map(fields::group_named);
-        let is_meant =
-            |entry: &Entry| due.contains(&entry.deadline) && group.is_none_or(|it| it == entry.group);
+        let is_meant = |entry: &Entry| {
+            due.contains(&entry.deadline) && group.is_none_or(|it| it == entry.group)
+        };
         let mut entries = Vec::from_iter(queue.ready.iter().filter(is_meant));
         for entry in &entries {
             queue.ready.remove(entry.level, entry.message);
@@ -143,19 +173,29 @@ impl Queues {
 
     /// Replaces a scheduled message that is due by its delivery and its next time, in one batch.
     pub(in crate::calls) fn fire(&mut self, scheduler: QueueId, entry: &Entry, job: &Message) {
-        let firing = Schedule::fire(self.skew.date(self.now), self.ahead, job, || self.new_jms_id());
+        let firing = Schedule::fire(self.skew.date(self.now), self.ahead, job, || {
+            self.new_jms_id()
+        });
         let is_blocked = self.jms.are_repetitions_blocked && !firing.jobs.is_empty();
         let is_refused = |message| !self.has_room([(&Address::of(message), message)].into_iter());
         if (is_blocked || firing.delivery.as_ref().is_some_and(is_refused))
             && let Some(queue) = self.queues.get_mut(&scheduler)
         {
-            queue.add(Entry { deadline: self.skew.date(self.now) + RETRY, ..*entry });
+            queue.add(Entry {
+                deadline: self.skew.date(self.now) + RETRY,
+                ..*entry
+            });
             return self.agenda.touch(queue);
         }
-        let origin = Origin { cause: Some(entry.message), ..Origin::jms() };
+        let origin = Origin {
+            cause: Some(entry.message),
+            ..Origin::jms()
+        };
         self.store.journal.begin();
         // The queue may have been deleted meanwhile.
-        let delivery = firing.delivery.filter(|it| self.open_destination(&Address::of(it)).is_ok());
+        let delivery = firing
+            .delivery
+            .filter(|it| self.open_destination(&Address::of(it)).is_ok());
         let placed = delivery.map(|message| self.place_at_destination(&message, origin));
         for job in &firing.jobs {
             self.place_job(scheduler, job, origin);
@@ -174,12 +214,20 @@ impl Queues {
     fn place_job(&mut self, scheduler: QueueId, job: &Message, origin: Origin) -> Placed {
         let due = fields::integer(job, fields::DUE).map(|ms| Instant(ms as u64));
         let route = Route::to(Some(scheduler));
-        self.place(&self.jms.vhost().into(), job, route, Origin { due, ..origin })
+        self.place(
+            &self.jms.vhost().into(),
+            job,
+            route,
+            Origin { due, ..origin },
+        )
     }
 
     pub(super) fn place_at_destination(&mut self, message: &Message, origin: Origin) -> Placed {
         if !message.exchange.is_empty()
-            && let Address { kind: AddressKind::Topic, name } = Address::of(message)
+            && let Address {
+                kind: AddressKind::Topic,
+                name,
+            } = Address::of(message)
             && let Some(count) = self.jms.topics.get_mut(&name)
         {
             *count += 1;
@@ -188,10 +236,19 @@ impl Queues {
             .vhosts
             .get(self.jms.vhost())
             .map(|it| it.route(&message.exchange, message, true, self.trace.is_watched()));
-        self.place(&self.jms.vhost().into(), message, route.unwrap_or_default(), origin)
+        self.place(
+            &self.jms.vhost().into(),
+            message,
+            route.unwrap_or_default(),
+            origin,
+        )
     }
 }
 
 pub(crate) fn addressed(message: Message, to: &Address) -> Message {
-    Message { exchange: to.exchange(), routing_key: Bytes::copy_from_slice(to.key().as_bytes()), ..message }
+    Message {
+        exchange: to.exchange(),
+        routing_key: Bytes::copy_from_slice(to.key().as_bytes()),
+        ..message
+    }
 }

@@ -21,7 +21,11 @@ impl JmsSeparation for Queues {
     fn separate_jms(&mut self) {
         if self.vhost(OWN_VHOST).is_none() && !self.has_shared_jms_data() {
             let description = "ActiveMQ's destinations, whose ports may ask for no login".into();
-            let spec = VhostSpec { description, tags: vec![OWN_VHOST.into()], ..VhostSpec::default() };
+            let spec = VhostSpec {
+                description,
+                tags: vec![OWN_VHOST.into()],
+                ..VhostSpec::default()
+            };
             self.jms.has_own_vhost = self.put_vhost(OWN_VHOST, spec).is_ok();
         }
     }
@@ -42,15 +46,20 @@ impl Queues {
 
     /// Its tag tells it from a user's virtual host of the same name.
     fn has_jms_vhost(&self) -> bool {
-        self.vhost(OWN_VHOST).is_some_and(|spec| spec.tags.iter().any(|tag| tag == OWN_VHOST))
+        self.vhost(OWN_VHOST)
+            .is_some_and(|spec| spec.tags.iter().any(|tag| tag == OWN_VHOST))
     }
 
     /// True if `/` has messages or subscriptions that JMS clients would miss elsewhere.
     fn has_shared_jms_data(&self) -> bool {
-        self.queues.values().filter(|queue| &*queue.vhost == VHOST).any(|queue| {
-            Address::of_queue(&queue.name).is_none_or(|address| address.virtual_topic().is_some())
-                || queue.ready.iter().any(|entry| entry.is_jms)
-                || queue.leaving.iter().any(|leaving| leaving.entry.is_jms)
-        })
+        self.queues
+            .values()
+            .filter(|queue| &*queue.vhost == VHOST)
+            .any(|queue| {
+                Address::of_queue(&queue.name)
+                    .is_none_or(|address| address.virtual_topic().is_some())
+                    || queue.ready.iter().any(|entry| entry.is_jms)
+                    || queue.leaving.iter().any(|leaving| leaving.entry.is_jms)
+            })
     }
 }

@@ -8,7 +8,9 @@ use crate::entry::QueueId;
 use crate::jms::{Release, SCHEDULER, SELECTOR, SubscriberSpec};
 use crate::search::Search;
 use crate::session::{Consumer, ConsumerKind, Pending};
-use crate::{ConsumerId, ConsumerSpec, DeliveryId, Error, MessageId, Name, Queues, SessionId, Value};
+use crate::{
+    ConsumerId, ConsumerSpec, DeliveryId, Error, MessageId, Name, Queues, SessionId, Value,
+};
 
 impl Queues {
     /// Adds a subscriber. From then on each delivery to this session takes one of its credit, of which it has none yet.
@@ -18,11 +20,26 @@ impl Queues {
         queue: &str,
         spec: &SubscriberSpec,
     ) -> Result<ConsumerId, Error> {
-        let arguments = spec.selector.iter().map(|it| (SELECTOR, Value::text(it.text()))).collect();
-        let (tag, no_ack, prefetch) = (Bytes::copy_from_slice(&spec.tag), spec.no_ack, spec.prefetch);
-        let shown = ConsumerSpec { tag, no_ack, exclusive: false, prefetch, arguments };
+        let arguments = spec
+            .selector
+            .iter()
+            .map(|it| (SELECTOR, Value::text(it.text())))
+            .collect();
+        let (tag, no_ack, prefetch) = (
+            Bytes::copy_from_slice(&spec.tag),
+            spec.no_ack,
+            spec.prefetch,
+        );
+        let shown = ConsumerSpec {
+            tag,
+            no_ack,
+            exclusive: false,
+            prefetch,
+            arguments,
+        };
         let queue = if spec.is_browser && queue == SCHEDULER {
-            self.scheduler().ok_or_else(|| not_found(queue_named(self.jms.vhost(), queue)))?
+            self.scheduler()
+                .ok_or_else(|| not_found(queue_named(self.jms.vhost(), queue)))?
         } else {
             let queue = self.readable(session, queue)?;
             if queue.topic().is_some() {
@@ -38,18 +55,30 @@ impl Queues {
         };
         let id = ConsumerId(self.next_id());
         let kind = match spec.is_browser {
-            true => ConsumerKind::Browser { before: MessageId(id.0) },
-            false => ConsumerKind::Subscriber { is_exclusive: spec.is_exclusive },
+            true => ConsumerKind::Browser {
+                before: MessageId(id.0),
+            },
+            false => ConsumerKind::Subscriber {
+                is_exclusive: spec.is_exclusive,
+            },
         };
-        if let (Some(session), Some(queue)) = (self.sessions.get_mut(&session), self.queues.get_mut(&queue)) {
+        if let (Some(session), Some(queue)) =
+            (self.sessions.get_mut(&session), self.queues.get_mut(&queue))
+        {
             session.credit.get_or_insert(0);
             session.consumers.insert(id);
             if spec.is_browser {
                 queue.selection.browsers.push(id);
             } else {
                 // Nobody has noted what came back while there was no subscriber.
-                for other in queue.consumers.iter().take_while(|_| queue.selection.subscribers == 0) {
-                    self.consumers.entry(*other).and_modify(|other| other.search = Search::default());
+                for other in queue
+                    .consumers
+                    .iter()
+                    .take_while(|_| queue.selection.subscribers == 0)
+                {
+                    self.consumers
+                        .entry(*other)
+                        .and_modify(|other| other.search = Search::default());
                 }
                 queue.consumers.insert(id);
                 queue.expects_consumer = false;
@@ -58,8 +87,21 @@ impl Queues {
             }
         }
         let search = Search::new(spec.selector.clone());
-        let consumer = Consumer::new(session, self.client_of(session), queue, shown, spec.priority);
-        self.consumers.insert(id, Consumer { kind, search, ..consumer });
+        let consumer = Consumer::new(
+            session,
+            self.client_of(session),
+            queue,
+            shown,
+            spec.priority,
+        );
+        self.consumers.insert(
+            id,
+            Consumer {
+                kind,
+                search,
+                ..consumer
+            },
+        );
         if spec.is_exclusive && !spec.is_browser {
             self.choose_exclusive(queue);
         }
@@ -74,7 +116,10 @@ impl Queues {
 
     /// The deliveries that a session with subscribers may still get. Negative if it has more than it should.
     pub fn credit(&self, session: SessionId) -> i64 {
-        self.sessions.get(&session).and_then(|session| session.credit).unwrap_or(0)
+        self.sessions
+            .get(&session)
+            .and_then(|session| session.credit)
+            .unwrap_or(0)
     }
 
     /// Changes `credit`.
@@ -88,21 +133,33 @@ impl Queues {
 
     /// True if a subscriber of this session has not looked at all messages that are there.
     pub fn is_searching(&self, session: SessionId) -> bool {
-        let mut ids = self.sessions.get(&session).into_iter().flat_map(|session| &session.consumers);
+        let mut ids = self
+            .sessions
+            .get(&session)
+            .into_iter()
+            .flat_map(|session| &session.consumers);
         ids.any(|id| {
-            let Some(consumer) = self.consumers.get(id) else { return false };
-            let Some(queue) = self.queues.get(&consumer.queue) else { return false };
+            let Some(consumer) = self.consumers.get(id) else {
+                return false;
+            };
+            let Some(queue) = self.queues.get(&consumer.queue) else {
+                return false;
+            };
             let search = &consumer.search;
             let has_more = queue.ready.by_level().any(|(level, entries)| {
-                search.first_again(level).is_some() || entries.iter_from(search.from(level)).next().is_some()
+                search.first_again(level).is_some()
+                    || entries.iter_from(search.from(level)).next().is_some()
             });
-            matches!(consumer.kind, ConsumerKind::Browser { .. }) || has_more && queue.is_active(*id)
+            matches!(consumer.kind, ConsumerKind::Browser { .. })
+                || has_more && queue.is_active(*id)
         })
     }
 
     /// Ends a session's consumers and drops its outputs. `release` says what becomes of each delivery that it holds.
     pub fn unsubscribe(&mut self, id: SessionId, release: &dyn Fn(DeliveryId) -> Release) {
-        let Some(session) = self.sessions.get_mut(&id) else { return };
+        let Some(session) = self.sessions.get_mut(&id) else {
+            return;
+        };
         let first_unsent = session.unsent().next();
         for pending in std::mem::take(&mut session.outputs) {
             if let Pending::Delivery(outgoing) = pending
@@ -112,7 +169,10 @@ impl Queues {
             }
         }
         session.output_bytes = 0;
-        let (held, consumers) = (Vec::from_iter(session.held.iter()), session.consumers.clone());
+        let (held, consumers) = (
+            Vec::from_iter(session.held.iter()),
+            session.consumers.clone(),
+        );
         for held in held {
             let release = release(held.id);
             if release == Release::Keep || self.take_delivery(id, held.id).is_none() {
@@ -125,12 +185,19 @@ impl Queues {
                 self.make_ready(held.queue, entry, was_sent);
             }
         }
-        consumers.into_iter().for_each(|consumer| self.remove_consumer(consumer));
+        consumers
+            .into_iter()
+            .for_each(|consumer| self.remove_consumer(consumer));
         self.resume(id);
         self.run();
     }
 
-    pub(crate) fn return_unseen(&mut self, session: SessionId, deliveries: &[DeliveryId], were_sent: bool) {
+    pub(crate) fn return_unseen(
+        &mut self,
+        session: SessionId,
+        deliveries: &[DeliveryId],
+        were_sent: bool,
+    ) {
         for delivery in deliveries {
             if let Some(held) = self.take_delivery(session, *delivery)
                 && let Some(entry) = self.take_entry(held.queue, held.message)
@@ -143,11 +210,16 @@ impl Queues {
 
     /// Gives the others what a consumer that has ended had for itself.
     pub(in crate::calls) fn pass_on(&mut self, id: ConsumerId, consumer: &Consumer) {
-        let Some(queue) = self.queues.get_mut(&consumer.queue) else { return };
+        let Some(queue) = self.queues.get_mut(&consumer.queue) else {
+            return;
+        };
         let selection = &mut queue.selection;
         selection.subscribers -= u32::from(consumer.kind != ConsumerKind::Plain);
         let was_exclusive = selection.exclusive == Some(id);
-        if selection.groups.free((selection.subscribers > 0).then_some(id)) {
+        if selection
+            .groups
+            .free((selection.subscribers > 0).then_some(id))
+        {
             self.group_freed(consumer.queue, 0);
         }
         if was_exclusive {
@@ -156,22 +228,33 @@ impl Queues {
     }
 
     fn choose_exclusive(&mut self, id: QueueId) {
-        let Some(queue) = self.queues.get_mut(&id) else { return };
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
         let exclusive = queue.consumers.iter().rev().filter_map(|id| {
             let consumer = self.consumers.get(id)?;
             (consumer.kind == ConsumerKind::Subscriber { is_exclusive: true })
                 .then_some((*id, consumer.priority))
         });
-        queue.selection.exclusive = exclusive.max_by_key(|(_, priority)| *priority).map(|(id, _)| id);
+        queue.selection.exclusive = exclusive
+            .max_by_key(|(_, priority)| *priority)
+            .map(|(id, _)| id);
         // A group of a consumer that waits would never be served.
         queue.selection.groups.free(None);
         let consumers = queue.consumers.clone();
         self.group_freed(id, 0);
-        consumers.into_iter().for_each(|consumer| self.offer(consumer));
+        consumers
+            .into_iter()
+            .for_each(|consumer| self.offer(consumer));
     }
 
     pub(super) fn group_freed(&mut self, id: QueueId, first: u64) {
-        for id in self.queues.get(&id).into_iter().flat_map(|queue| &queue.consumers) {
+        for id in self
+            .queues
+            .get(&id)
+            .into_iter()
+            .flat_map(|queue| &queue.consumers)
+        {
             if let Some(consumer) = self.consumers.get_mut(id) {
                 consumer.search.group_freed(first);
             }

@@ -13,7 +13,12 @@ const SAFE: &str = "x-dead-letter-strategy=at-least-once x-overflow=reject-publi
 const ONE: &str = "x-max-length=1 x-overflow=reject-publish";
 
 fn declare_work(h: &mut Harness, exchange: &str, more: &str) {
-    h.declare("work", &settings(&format!("x-queue-type=quorum x-dead-letter-exchange={exchange} {more}")));
+    h.declare(
+        "work",
+        &settings(&format!(
+            "x-queue-type=quorum x-dead-letter-exchange={exchange} {more}"
+        )),
+    );
 }
 
 fn bound(h: &mut Harness, exchange: &str, queue: &str, arguments: &str) {
@@ -28,17 +33,24 @@ fn held(h: &mut Harness) -> u64 {
 
 #[test]
 fn each_death_waits_for_each_obstacle_by_argument_or_policy_also_through_a_restart() {
-    for (reason, argument) in
-        [("rejected", ""), ("expired", "x-message-ttl=5"), ("delivery_limit", "x-delivery-limit=0")]
-    {
+    for (reason, argument) in [
+        ("rejected", ""),
+        ("expired", "x-message-ttl=5"),
+        ("delivery_limit", "x-delivery-limit=0"),
+    ] {
         for obstacle in ["no exchange", "no binding", "full", "full of bytes"] {
             for variant in 0..8 {
                 let [by_policy, restarts, is_paged] = [1, 2, 4].map(|bit| variant & bit != 0);
                 let case = format!("{reason}, {obstacle}, {variant}");
                 let mut h = Harness::with_cache(if is_paged { 0 } else { 1 << 20 });
-                declare_work(&mut h, "x", &format!("{argument} {}", if by_policy { "" } else { SAFE }));
+                declare_work(
+                    &mut h,
+                    "x",
+                    &format!("{argument} {}", if by_policy { "" } else { SAFE }),
+                );
                 if by_policy {
-                    h.put_policy("/", "p", policy(0, &SAFE.replace("x-", ""))).unwrap();
+                    h.put_policy("/", "p", policy(0, &SAFE.replace("x-", "")))
+                        .unwrap();
                 }
                 let limit = if obstacle == "full of bytes" {
                     "x-max-length-bytes=3 x-overflow=reject-publish-dlx"
@@ -69,8 +81,16 @@ fn each_death_waits_for_each_obstacle_by_argument_or_policy_also_through_a_resta
                     h.trim();
                     h.restart();
                 }
-                assert_eq!((held(&mut h), h.counts("work")), (40 - u64::from(is_full), (0, 0)), "{case}");
-                assert_eq!(h.warnings().concat().contains("holds dead letters"), !is_full, "{case}");
+                assert_eq!(
+                    (held(&mut h), h.counts("work")),
+                    (40 - u64::from(is_full), (0, 0)),
+                    "{case}"
+                );
+                assert_eq!(
+                    h.warnings().concat().contains("holds dead letters"),
+                    !is_full,
+                    "{case}"
+                );
                 if !is_full {
                     h.declare_x("x", "fanout", &[]);
                     bound(&mut h, "x", "dead", limit);
@@ -82,9 +102,18 @@ fn each_death_waits_for_each_obstacle_by_argument_or_policy_also_through_a_resta
                     bodies,
                     "{case}"
                 );
-                assert!(letters.iter().all(|it| deaths(it) == [format!("work {reason} 1")]), "{case}");
+                assert!(
+                    letters
+                        .iter()
+                        .all(|it| deaths(it) == [format!("work {reason} 1")]),
+                    "{case}"
+                );
                 h.restart();
-                assert_eq!((held(&mut h), h.counts("work"), h.counts("dead")), (0, (0, 0), (0, 0)), "{case}");
+                assert_eq!(
+                    (held(&mut h), h.counts("work"), h.counts("dead")),
+                    (0, (0, 0), (0, 0)),
+                    "{case}"
+                );
             }
         }
     }
@@ -102,7 +131,12 @@ fn a_free_target_gets_one_copy_while_a_full_one_is_awaited() {
         let mut h = Harness::new();
         declare_work(&mut h, "amq.fanout", &format!("{SAFE} x-message-ttl=0"));
         bound(&mut h, "amq.fanout", "free", "");
-        bound(&mut h, "amq.fanout", "full", &format!("{ONE} x-message-ttl=100"));
+        bound(
+            &mut h,
+            "amq.fanout",
+            "full",
+            &format!("{ONE} x-message-ttl=100"),
+        );
         h.send("work", "a b");
         assert_eq!((held(&mut h), h.bodies("free")), (1, "a b".into()));
         remedy(&mut h);
@@ -114,11 +148,18 @@ fn a_free_target_gets_one_copy_while_a_full_one_is_awaited() {
 fn held_letters_fill_their_queue_outlast_a_purge_and_go_with_the_queue() {
     let mut h = Harness::new();
     // The only route is a cycle.
-    declare_work(&mut h, "", &format!("{SAFE} x-max-length=2 x-message-ttl=0"));
+    declare_work(
+        &mut h,
+        "",
+        &format!("{SAFE} x-max-length=2 x-message-ttl=0"),
+    );
     h.send("work", "a b");
     assert_eq!(h.purge(A, "work"), Ok(0));
     h.publish(A, message("", "work", "c"), Some(1)).unwrap();
-    assert_eq!((h.seen(), held(&mut h), h.deadline()), ("nack1".into(), 2, None));
+    assert_eq!(
+        (h.seen(), held(&mut h), h.deadline()),
+        ("nack1".into(), 2, None)
+    );
     h.delete_queue(A, "work", false, false).unwrap();
     h.flush();
     h.log.compact();
@@ -142,7 +183,10 @@ fn a_letter_that_a_topic_refuses_is_appended_again() {
     h.reject("work");
     h.set_topics(vec![("t".into(), 0)]);
     answer(&mut h, "append t", Err("too large".into()));
-    assert_eq!((held(&mut h), h.drops().len(), requests(&mut h).0), (1, 0, String::new()));
+    assert_eq!(
+        (held(&mut h), h.drops().len(), requests(&mut h).0),
+        (1, 0, String::new())
+    );
     h.wait(5000);
     assert_eq!(held(&mut h), 1);
     answer(&mut h, "append t", Ok(false));
@@ -154,13 +198,25 @@ fn ending_the_strategy_warns_and_tries_once_more() {
     let mut h = Harness::new();
     declare_work(&mut h, "", "");
     h.declare("dead", &[]);
-    h.put_policy("/", "p", policy(0, &format!("{} dead-letter-routing-key=none", SAFE.replace("x-", ""))))
-        .unwrap();
+    h.put_policy(
+        "/",
+        "p",
+        policy(
+            0,
+            &format!("{} dead-letter-routing-key=none", SAFE.replace("x-", "")),
+        ),
+    )
+    .unwrap();
     h.send("work", "a");
     h.reject("work");
-    h.put_policy("/", "p", policy(0, "dead-letter-routing-key=dead")).unwrap();
+    h.put_policy("/", "p", policy(0, "dead-letter-routing-key=dead"))
+        .unwrap();
     assert_eq!((held(&mut h), h.bodies("dead")), (0, "a".into()));
-    assert!(h.warnings().concat().contains("no longer has at-least-once"));
+    assert!(
+        h.warnings()
+            .concat()
+            .contains("no longer has at-least-once")
+    );
 }
 
 #[test]
@@ -185,10 +241,15 @@ fn a_held_letter_does_not_keep_the_journal_from_being_trimmed() {
 #[test]
 fn no_committed_message_is_lost_whatever_happens_in_between() {
     for seed in 0..60 {
-        let (mut rng, mut h) = (Rng::new(seed), Harness::with_cache(seed as usize % 2 * 2000));
+        let (mut rng, mut h) = (
+            Rng::new(seed),
+            Harness::with_cache(seed as usize % 2 * 2000),
+        );
         declare_work(&mut h, "amq.fanout", &format!("{SAFE} x-message-ttl=20"));
         let targets = ["one", "two"];
-        targets.iter().for_each(|queue| bound(&mut h, "amq.fanout", queue, ONE));
+        targets
+            .iter()
+            .for_each(|queue| bound(&mut h, "amq.fanout", queue, ONE));
         h.flush();
         let (mut sent, mut received) = (BTreeSet::new(), BTreeSet::new());
         for step in 0..200 {

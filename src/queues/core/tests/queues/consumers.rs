@@ -18,7 +18,12 @@ fn with_queue(arguments: Arguments, words: &str) -> Harness {
 /// The bodies that each consumer has got.
 fn shares(h: &mut Harness, consumers: &[ConsumerId]) -> Vec<String> {
     let all = h.deliveries();
-    let of = |id: &ConsumerId| all.iter().filter(|it| it.consumer == Some(*id)).map(body).collect();
+    let of = |id: &ConsumerId| {
+        all.iter()
+            .filter(|it| it.consumer == Some(*id))
+            .map(body)
+            .collect()
+    };
     consumers.iter().map(of).collect()
 }
 
@@ -29,7 +34,10 @@ fn consumers_with_room_take_turns_and_higher_priorities_come_first() {
         h.subscribe(
             A,
             "q",
-            ConsumerSpec { arguments: table(&[("x-priority", int(priority))]), ..prefetch(most) },
+            ConsumerSpec {
+                arguments: table(&[("x-priority", int(priority))]),
+                ..prefetch(most)
+            },
         )
     });
     h.send("q", "a b c d e f g h i");
@@ -42,7 +50,10 @@ fn turns_hold_through_a_burst_that_outruns_the_outputs() {
     let mut h = with_queue(&[], "");
     let consumers = [A, B].map(|session| h.subscribe(session, "q", no_ack()));
     (0..1000).for_each(|_| h.send("q", "a b"));
-    assert_eq!(shares(&mut h, &consumers), ["a".repeat(1000), "b".repeat(1000)]);
+    assert_eq!(
+        shares(&mut h, &consumers),
+        ["a".repeat(1000), "b".repeat(1000)]
+    );
 }
 
 #[test]
@@ -51,7 +62,10 @@ fn dispatch_of_a_backlog_stays_near_what_was_sent_and_stops_for_a_client_that_do
     h.subscribe(A, "q", no_ack());
     assert_eq!(h.counts("q"), (5000 - 256, 256));
     h.set_writable(A.connection, false);
-    assert_eq!((h.deliveries().len(), h.counts("q")), (256, (5000 - 256, 0)));
+    assert_eq!(
+        (h.deliveries().len(), h.counts("q")),
+        (256, (5000 - 256, 0))
+    );
     h.set_writable(A.connection, true);
     assert_eq!((h.deliveries().len(), h.counts("q")), (5000 - 256, (0, 0)));
 }
@@ -64,7 +78,10 @@ fn a_consumer_gets_nothing_before_its_start_and_a_cancel_requeues_nothing() {
     h.start(consumer);
     h.cancel(consumer);
     h.barrier(A, false);
-    assert_eq!((h.seen(), h.counts("q")), ("barrier a barrier".into(), (1, 1)));
+    assert_eq!(
+        (h.seen(), h.counts("q")),
+        ("barrier a barrier".into(), (1, 1))
+    );
 }
 
 #[test]
@@ -121,14 +138,26 @@ fn only_the_oldest_consumer_is_the_single_active_one() {
     let mut h = with_queue(&[("x-single-active-consumer", Value::Bool(true))], "a b c");
     let consumers = [A, B, A2].map(|session| h.subscribe(session, "q", prefetch(2)));
     assert_eq!(h.seen(), "a b");
-    assert_eq!(Vec::from_iter(h.consumers("/").map(|it| it.is_active)), [true, false, false]);
+    assert_eq!(
+        Vec::from_iter(h.consumers("/").map(|it| it.is_active)),
+        [true, false, false]
+    );
     h.close_session(A);
     assert_eq!(shares(&mut h, &consumers), ["", "a*b*", ""]);
 }
 
 #[test]
 fn higher_priorities_come_first_and_in_a_quorum_queue_get_two_turns_of_three() {
-    let published = [("a", 0), ("b", 4), ("c", 1), ("A", 5), ("B", 200), ("C", 6), ("D", 5), ("E", 5)];
+    let published = [
+        ("a", 0),
+        ("b", 4),
+        ("c", 1),
+        ("A", 5),
+        ("B", 200),
+        ("C", 6),
+        ("D", 5),
+        ("E", 5),
+    ];
     for (argument, expected) in [
         (("x-max-priority", int(0)), "a b c A B C D E"),
         (("x-max-priority", int(6)), "B C A D E b c a"),
@@ -136,7 +165,9 @@ fn higher_priorities_come_first_and_in_a_quorum_queue_get_two_turns_of_three() {
     ] {
         let mut h = with_queue(&[argument], "");
         for (body, priority) in published {
-            h.put(with(message("", "q", body), |it| it.priority = Some(priority)));
+            h.put(with(message("", "q", body), |it| {
+                it.priority = Some(priority)
+            }));
         }
         assert_eq!(h.bodies("q"), expected);
         h.subscribe(A, "q", no_ack());
@@ -148,7 +179,9 @@ fn higher_priorities_come_first_and_in_a_quorum_queue_get_two_turns_of_three() {
 fn a_quorum_queue_stores_every_message() {
     for (kind, expected) in [("classic", "kept*"), ("quorum", "kept* transient*")] {
         let mut h = with_queue(&[("x-queue-type", text(kind))], "kept");
-        h.put(with(message("", "q", "transient"), |it| it.delivery_mode = Some(1)));
+        h.put(with(message("", "q", "transient"), |it| {
+            it.delivery_mode = Some(1)
+        }));
         h.flush();
         h.restart();
         assert_eq!(h.bodies("q"), expected);
@@ -177,9 +210,7 @@ fn an_overdue_ack_fails_its_session_but_a_pause_does_not_count() {
     h.wait(5999);
     assert_eq!(h.seen(), "");
     h.wait(1);
-    assert!(
-        h.seen().starts_with(
-            "failed(delivery acknowledgement on channel 1 timed out. Timeout value used: 1000 ms."
-        )
-    );
+    assert!(h.seen().starts_with(
+        "failed(delivery acknowledgement on channel 1 timed out. Timeout value used: 1000 ms."
+    ));
 }

@@ -8,9 +8,18 @@ use tabmq_queues::*;
 
 pub const START: Instant = Instant(1_700_000_000_000);
 /// Two sessions of one connection, and one of another. All are guest's.
-pub const A: SessionId = SessionId { connection: ConnectionId(1), number: 1 };
-pub const A2: SessionId = SessionId { connection: ConnectionId(1), number: 2 };
-pub const B: SessionId = SessionId { connection: ConnectionId(2), number: 1 };
+pub const A: SessionId = SessionId {
+    connection: ConnectionId(1),
+    number: 1,
+};
+pub const A2: SessionId = SessionId {
+    connection: ConnectionId(1),
+    number: 2,
+};
+pub const B: SessionId = SessionId {
+    connection: ConnectionId(2),
+    number: 1,
+};
 
 pub type Arguments<'a> = &'a [(&'a str, Value)];
 
@@ -37,9 +46,13 @@ impl Log {
 
     /// Keeps the latest value of each key, and no tombstone.
     pub fn compact(&mut self) {
-        let latest: BTreeMap<Bytes, i64> =
-            self.records.iter().map(|(at, it)| (it.key.clone(), *at)).collect();
-        self.records.retain(|at, record| latest[&record.key] == *at && record.value.is_some());
+        let latest: BTreeMap<Bytes, i64> = self
+            .records
+            .iter()
+            .map(|(at, it)| (it.key.clone(), *at))
+            .collect();
+        self.records
+            .retain(|at, record| latest[&record.key] == *at && record.value.is_some());
     }
 
     pub fn bytes(&self) -> usize {
@@ -83,10 +96,23 @@ impl Harness {
     }
 
     pub fn load(log: Log, now: Instant, cache_bytes: usize) -> Self {
-        let mut queues = Queues::new(now, Options { seed: 1, cache_bytes });
-        log.records.iter().for_each(|(offset, record)| queues.load(*offset, record.clone()).unwrap());
+        let mut queues = Queues::new(
+            now,
+            Options {
+                seed: 1,
+                cache_bytes,
+            },
+        );
+        log.records
+            .iter()
+            .for_each(|(offset, record)| queues.load(*offset, record.clone()).unwrap());
         queues.loaded(now).unwrap();
-        let mut harness = Self { queues, log, cache_bytes, fetches: 0 };
+        let mut harness = Self {
+            queues,
+            log,
+            cache_bytes,
+            fetches: 0,
+        };
         for session in [A, A2, B] {
             harness.open(session, "/", "guest").unwrap();
         }
@@ -95,13 +121,21 @@ impl Harness {
 
     /// Ends the server without a commit, and starts another.
     pub fn restart(&mut self) {
-        *self = Self::load(self.log.clone(), self.now() + Duration::from_millis(1), self.cache_bytes);
+        *self = Self::load(
+            self.log.clone(),
+            self.now() + Duration::from_millis(1),
+            self.cache_bytes,
+        );
     }
 
     pub fn open(&mut self, session: SessionId, vhost: &str, user: &str) -> Result<(), Error> {
         if self.connection(session.connection).is_none() {
-            let client =
-                Client { vhost: vhost.into(), user: user.into(), is_checked: true, ..Client::default() };
+            let client = Client {
+                vhost: vhost.into(),
+                user: user.into(),
+                is_checked: true,
+                ..Client::default()
+            };
             self.connect(session.connection, client)?;
         }
         self.open_session(session);
@@ -110,7 +144,9 @@ impl Harness {
 
     /// Commits one batch. False if there is none.
     pub fn commit(&mut self) -> bool {
-        let Some(batch) = self.take_batch() else { return false };
+        let Some(batch) = self.take_batch() else {
+            return false;
+        };
         let base = self.log.append(batch);
         self.committed(base);
         true
@@ -118,7 +154,9 @@ impl Harness {
 
     /// Answers one wish for a record, with about 256 KiB. False if there is none.
     pub fn fetch(&mut self) -> bool {
-        let Some(from) = self.wanted_offset() else { return false };
+        let Some(from) = self.wanted_offset() else {
+            return false;
+        };
         let (mut bytes, mut end) = (0, self.log.end);
         for (offset, record) in self.log.records.range(from..) {
             if bytes > 256 << 10 {
@@ -177,12 +215,14 @@ impl Harness {
 
     /// Declares a durable queue.
     pub fn declare(&mut self, name: &str, arguments: Arguments) {
-        self.declare_queue(A, name, Some(durable(arguments))).unwrap();
+        self.declare_queue(A, name, Some(durable(arguments)))
+            .unwrap();
     }
 
     /// Declares a durable exchange.
     pub fn declare_x(&mut self, name: &str, kind: &str, arguments: Arguments) {
-        self.declare_exchange(A, name, Some(exchange(kind, arguments))).unwrap();
+        self.declare_exchange(A, name, Some(exchange(kind, arguments)))
+            .unwrap();
     }
 
     /// Publishes persistent messages to a queue, one for each word.
@@ -210,7 +250,11 @@ impl Harness {
     }
 
     pub fn end(&mut self, session: SessionId, deliveries: &[Delivery], outcome: Outcome) {
-        self.settle(session, &Vec::from_iter(deliveries.iter().map(|it| it.id.unwrap())), outcome);
+        self.settle(
+            session,
+            &Vec::from_iter(deliveries.iter().map(|it| it.id.unwrap())),
+            outcome,
+        );
     }
 
     /// Gets a message and rejects it.
@@ -239,18 +283,28 @@ impl Harness {
             Event::Dropped { queue, reason, .. } => Some(format!("{queue} {reason:?}")),
             _ => None,
         };
-        std::iter::from_fn(|| self.pop_event()).filter_map(line).collect()
+        std::iter::from_fn(|| self.pop_event())
+            .filter_map(line)
+            .collect()
     }
 
     pub fn counts(&self, queue: &str) -> (u64, u64) {
-        self.queue("/", queue).map(|queue| (queue.ready, queue.unacked)).unwrap()
+        self.queue("/", queue)
+            .map(|queue| (queue.ready, queue.unacked))
+            .unwrap()
     }
 }
 
 pub fn deliveries(outputs: Vec<Output>) -> Vec<Delivery> {
     outputs
         .into_iter()
-        .filter_map(|it| if let Output::Delivery(_, it) = it { Some(it) } else { None })
+        .filter_map(|it| {
+            if let Output::Delivery(_, it) = it {
+                Some(it)
+            } else {
+                None
+            }
+        })
         .collect()
 }
 
@@ -268,7 +322,9 @@ pub fn show(outputs: &[Output]) -> String {
         Output::Delivery(B, delivery) => format!("B:{}", body(delivery)),
         Output::Delivery(_, delivery) => body(delivery),
         Output::Cancelled(..) => "cancelled".into(),
-        Output::Confirm { ticket, accepted, .. } => {
+        Output::Confirm {
+            ticket, accepted, ..
+        } => {
             format!("{}{ticket}", if *accepted { "ack" } else { "nack" })
         }
         Output::Failed(_, error) => format!("failed({error})"),
@@ -290,19 +346,34 @@ pub fn int(number: i64) -> Value {
 }
 
 pub fn durable(arguments: Arguments) -> QueueSpec {
-    QueueSpec { durable: true, arguments: table(arguments), ..QueueSpec::default() }
+    QueueSpec {
+        durable: true,
+        arguments: table(arguments),
+        ..QueueSpec::default()
+    }
 }
 
 pub fn exchange(kind: &str, arguments: Arguments) -> ExchangeSpec {
-    ExchangeSpec { kind: kind.into(), durable: true, arguments: table(arguments), ..ExchangeSpec::default() }
+    ExchangeSpec {
+        kind: kind.into(),
+        durable: true,
+        arguments: table(arguments),
+        ..ExchangeSpec::default()
+    }
 }
 
 pub fn prefetch(prefetch: u32) -> ConsumerSpec {
-    ConsumerSpec { prefetch, ..ConsumerSpec::default() }
+    ConsumerSpec {
+        prefetch,
+        ..ConsumerSpec::default()
+    }
 }
 
 pub fn no_ack() -> ConsumerSpec {
-    ConsumerSpec { no_ack: true, ..ConsumerSpec::default() }
+    ConsumerSpec {
+        no_ack: true,
+        ..ConsumerSpec::default()
+    }
 }
 
 pub fn to_queue(name: &str, key: &str) -> Binding {
@@ -314,12 +385,22 @@ pub fn to_queue(name: &str, key: &str) -> Binding {
 }
 
 pub fn to_exchange(name: &str, key: &str) -> Binding {
-    Binding { destination: Destination::Exchange(name.into()), ..to_queue(name, key) }
+    Binding {
+        destination: Destination::Exchange(name.into()),
+        ..to_queue(name, key)
+    }
 }
 
 /// The arguments that send dead letters to this queue, and more.
 pub fn dead_to<'a>(queue: &str, more: Arguments<'a>) -> Vec<(&'a str, Value)> {
-    [&[("x-dead-letter-exchange", text("")), ("x-dead-letter-routing-key", text(queue))], more].concat()
+    [
+        &[
+            ("x-dead-letter-exchange", text("")),
+            ("x-dead-letter-routing-key", text(queue)),
+        ],
+        more,
+    ]
+    .concat()
 }
 
 /// A persistent message.
@@ -327,7 +408,10 @@ pub fn message(exchange: &str, key: &str, body: &str) -> Message {
     Message {
         exchange: exchange.into(),
         routing_key: key.to_owned().into(),
-        properties: Properties { delivery_mode: Some(2), ..Properties::default() },
+        properties: Properties {
+            delivery_mode: Some(2),
+            ..Properties::default()
+        },
         body: body.to_owned().into(),
     }
 }
@@ -343,15 +427,19 @@ pub fn with_headers(message: Message, headers: Arguments) -> Message {
 
 /// The queue, reason and count of each of a message's deaths.
 pub fn deaths(delivery: &Delivery) -> Vec<String> {
-    let Some(Value::Array(deaths)) =
-        delivery.message.properties.headers.as_ref().and_then(|it| it.get("x-death"))
+    let Some(Value::Array(deaths)) = delivery
+        .message
+        .properties
+        .headers
+        .as_ref()
+        .and_then(|it| it.get("x-death"))
     else {
         return Vec::new();
     };
     let line = |death: &Value| match death {
-        Value::Table(death) => {
-            ["queue", "reason", "count"].map(|name| death.get(name).unwrap().to_string()).join(" ")
-        }
+        Value::Table(death) => ["queue", "reason", "count"]
+            .map(|name| death.get(name).unwrap().to_string())
+            .join(" "),
         other => panic!("{other:?}"),
     };
     deaths.iter().map(line).collect()

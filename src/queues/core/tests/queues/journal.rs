@@ -10,7 +10,15 @@ fn kib(n: usize) -> String {
 }
 
 fn numbers(deliveries: &[Delivery]) -> Vec<usize> {
-    deliveries.iter().map(|it| std::str::from_utf8(&it.message.body).unwrap().parse().unwrap()).collect()
+    deliveries
+        .iter()
+        .map(|it| {
+            std::str::from_utf8(&it.message.body)
+                .unwrap()
+                .parse()
+                .unwrap()
+        })
+        .collect()
 }
 
 /// The queue `q` with so many committed messages of 1 KiB.
@@ -32,11 +40,21 @@ fn the_records_are_those_of_format_1_except_for_the_version() {
     let mut h = Harness::new();
     h.declare("q", &[]);
     h.bind(A, "amq.topic", to_queue("q", "k")).unwrap();
-    h.put(with(message("amq.topic", "k", "hi"), |it| it.expiration = Some("5".into())));
+    h.put(with(message("amq.topic", "k", "hi"), |it| {
+        it.expiration = Some("5".into())
+    }));
     h.flush();
-    let hex = |bytes: &Bytes| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
-    let lines =
-        h.log.records.values().map(|it| format!("{} {}", hex(&it.key), hex(it.value.as_ref().unwrap())));
+    let hex = |bytes: &Bytes| {
+        bytes
+            .iter()
+            .map(|byte| format!("{byte:02x}"))
+            .collect::<String>()
+    };
+    let lines = h
+        .log
+        .records
+        .values()
+        .map(|it| format!("{} {}", hex(&it.key), hex(it.value.as_ref().unwrap())));
     let expected = include_str!("format-1.txt").replace("\n09 01\n", "\n09 03\n");
     assert_eq!(Vec::from_iter(lines).join("\n"), expected.trim_end());
 }
@@ -44,11 +62,23 @@ fn the_records_are_those_of_format_1_except_for_the_version() {
 #[test]
 fn a_journal_of_format_1_gets_the_newest_version_before_any_other_record() {
     let bytes = |hex: &str| -> Bytes {
-        (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap()).collect()
+        (0..hex.len())
+            .step_by(2)
+            .map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap())
+            .collect()
     };
-    let lines = include_str!("format-1.txt").lines().map(|line| line.split_once(' ').unwrap());
+    let lines = include_str!("format-1.txt")
+        .lines()
+        .map(|line| line.split_once(' ').unwrap());
     let mut log = Log::default();
-    log.append(lines.map(|(key, value)| Record { key: bytes(key), value: Some(bytes(value)) }).collect());
+    log.append(
+        lines
+            .map(|(key, value)| Record {
+                key: bytes(key),
+                value: Some(bytes(value)),
+            })
+            .collect(),
+    );
     let end = log.end;
     let mut h = Harness::load(log, START, 1 << 20);
     h.maintain();
@@ -64,15 +94,34 @@ fn a_newer_or_damaged_record_is_refused_and_none_panics() {
     let mut h = backlog(1 << 20, &[("x-max-length", int(5))], 1);
     h.declare_x("x", "topic", &[]);
     h.bind(A, "x", to_queue("q", "k")).unwrap();
-    h.put_policy("/", "p", Policy::new("q", "all", 0, table(&[("expires", int(9))])).unwrap()).unwrap();
+    h.put_policy(
+        "/",
+        "p",
+        Policy::new("q", "all", 0, table(&[("expires", int(9))])).unwrap(),
+    )
+    .unwrap();
     h.declare_x("ring", "x-consistent-hash", &[]);
     h.bind(A, "ring", to_queue("q", "1")).unwrap();
-    h.put_parameter("/", "other", "p", int(1), Author::default()).unwrap();
+    h.put_parameter("/", "other", "p", int(1), Author::default())
+        .unwrap();
     h.flush();
     let load = |changed: i64, record: Record| {
-        let mut queues = Queues::new(START, Options { seed: 0, cache_bytes: 1 << 20 });
+        let mut queues = Queues::new(
+            START,
+            Options {
+                seed: 0,
+                cache_bytes: 1 << 20,
+            },
+        );
         for (offset, old) in &h.log.records {
-            queues.load(*offset, if *offset == changed { record.clone() } else { old.clone() })?;
+            queues.load(
+                *offset,
+                if *offset == changed {
+                    record.clone()
+                } else {
+                    old.clone()
+                },
+            )?;
         }
         queues.loaded(START)
     };
@@ -81,16 +130,38 @@ fn a_newer_or_damaged_record_is_refused_and_none_panics() {
         let changed = |bytes: &Bytes, at: usize, byte: u8| {
             Bytes::from([&bytes[..at], &[byte], &bytes[at + 1..]].concat())
         };
-        let refusal = |key, value| load(offset, Record { key, value: Some(value) }).unwrap_err().0;
+        let refusal = |key, value| {
+            load(
+                offset,
+                Record {
+                    key,
+                    value: Some(value),
+                },
+            )
+            .unwrap_err()
+            .0
+        };
         assert!(refusal(key.clone(), changed(&value, 0, 4)).contains("the format version 4"));
         assert!(refusal(changed(key, 0, 99), value.clone()).contains("the kind 99"));
         for at in 0..value.len().min(60) {
             assert!(refusal(key.clone(), value.slice(..at)).contains("damaged"));
-            let _ = load(offset, Record { key: key.clone(), value: Some(changed(&value, at, 0xff)) });
+            let _ = load(
+                offset,
+                Record {
+                    key: key.clone(),
+                    value: Some(changed(&value, at, 0xff)),
+                },
+            );
         }
         for at in 1..key.len() {
             assert!(refusal(key.slice(..at), value.clone()).contains("damaged"));
-            let _ = load(offset, Record { key: changed(key, at, 0xff), value: Some(value.clone()) });
+            let _ = load(
+                offset,
+                Record {
+                    key: changed(key, at, 0xff),
+                    value: Some(value.clone()),
+                },
+            );
         }
     }
 }
@@ -102,8 +173,17 @@ fn a_deleted_guest_does_not_come_back() {
     h.delete_vhost("/").unwrap();
     h.flush();
     h.log.compact();
-    let mut queues = Queues::new(START, Options { seed: 0, cache_bytes: 0 });
-    h.log.records.iter().for_each(|(offset, record)| queues.load(*offset, record.clone()).unwrap());
+    let mut queues = Queues::new(
+        START,
+        Options {
+            seed: 0,
+            cache_bytes: 0,
+        },
+    );
+    h.log
+        .records
+        .iter()
+        .for_each(|(offset, record)| queues.load(*offset, record.clone()).unwrap());
     queues.loaded(START).unwrap();
     assert_eq!((queues.users().count(), queues.vhosts().count()), (0, 0));
 }
@@ -113,16 +193,39 @@ fn a_small_message_does_not_keep_the_buffer_that_it_came_in() {
     let mut h = Harness::new();
     let input = Bytes::from(vec![b'q'; 1 << 16]);
     let arguments = Table(vec![(input.slice(..1), Value::Text(input.slice(..1)))]);
-    h.declare_queue(A, "q", Some(QueueSpec { arguments: arguments.clone(), ..durable(&[]) })).unwrap();
+    h.declare_queue(
+        A,
+        "q",
+        Some(QueueSpec {
+            arguments: arguments.clone(),
+            ..durable(&[])
+        }),
+    )
+    .unwrap();
     h.bind(
         A,
         "amq.topic",
-        Binding { key: input.slice(..1), arguments: arguments.clone(), ..to_queue("q", "") },
+        Binding {
+            key: input.slice(..1),
+            arguments: arguments.clone(),
+            ..to_queue("q", "")
+        },
     )
     .unwrap();
-    h.consume(A, "q", ConsumerSpec { tag: input.slice(..1), arguments: arguments.clone(), ..no_ack() })
-        .unwrap();
-    let properties = Properties { headers: Some(arguments), ..Properties::default() };
+    h.consume(
+        A,
+        "q",
+        ConsumerSpec {
+            tag: input.slice(..1),
+            arguments: arguments.clone(),
+            ..no_ack()
+        },
+    )
+    .unwrap();
+    let properties = Properties {
+        headers: Some(arguments),
+        ..Properties::default()
+    };
     h.put(Message {
         routing_key: input.slice(..1),
         body: input.slice(..9),
@@ -139,7 +242,10 @@ fn a_backlog_beyond_the_cache_is_read_again_in_order_with_few_fetches() {
         if restarts {
             h.restart();
         }
-        assert!(h.cached_bytes() <= 512 << 10 && h.ready_messages("/", "q").any(|it| it.message.is_none()));
+        assert!(
+            h.cached_bytes() <= 512 << 10
+                && h.ready_messages("/", "q").any(|it| it.message.is_none())
+        );
         h.subscribe(A, "q", prefetch(10));
         let mut seen = Vec::new();
         while let held @ [_, ..] = &h.deliveries()[..] {
@@ -148,7 +254,11 @@ fn a_backlog_beyond_the_cache_is_read_again_in_order_with_few_fetches() {
             h.trim();
         }
         assert_eq!(seen, Vec::from_iter(0..3000));
-        assert!(h.fetches < 30 && h.cached_bytes() == 0, "{} fetches", h.fetches);
+        assert!(
+            h.fetches < 30 && h.cached_bytes() == 0,
+            "{} fetches",
+            h.fetches
+        );
     }
 }
 
@@ -160,7 +270,10 @@ fn a_reader_of_the_journals_start_does_not_starve_one_of_its_end() {
     h.flush();
     h.subscribe(A, "q", no_ack());
     h.subscribe(B, "late", no_ack());
-    let position = h.flush().iter().position(|output| matches!(output, Output::Delivery(B, _)));
+    let position = h
+        .flush()
+        .iter()
+        .position(|output| matches!(output, Output::Delivery(B, _)));
     assert!(position.unwrap() < 600);
 }
 
@@ -178,14 +291,29 @@ fn a_browse_shows_a_message_that_is_purged_while_it_is_read() {
 #[test]
 fn a_message_that_the_journal_has_lost_holds_nobody_up() {
     let mut h = backlog(0, &[], 4);
-    let contents = Vec::from_iter(h.log.records.iter().filter(|(_, it)| it.key[0] == 16).map(|(at, _)| *at));
-    contents[..3].iter().for_each(|offset| drop(h.log.records.remove(offset)));
-    assert_eq!(h.take("q").extra_headers, table(&[("x-tabmq-lost", Value::Bool(true))]));
+    let contents = Vec::from_iter(
+        h.log
+            .records
+            .iter()
+            .filter(|(_, it)| it.key[0] == 16)
+            .map(|(at, _)| *at),
+    );
+    contents[..3]
+        .iter()
+        .for_each(|offset| drop(h.log.records.remove(offset)));
+    assert_eq!(
+        h.take("q").extra_headers,
+        table(&[("x-tabmq-lost", Value::Bool(true))])
+    );
     h.subscribe(B, "q", prefetch(1));
     assert_eq!(numbers(&h.deliveries()), [3]);
     assert_eq!(h.drops(), ["q Lost"; 2]);
     h.restart();
-    assert_eq!(h.drops(), ["q Lost"], "the one that the get has not acknowledged");
+    assert_eq!(
+        h.drops(),
+        ["q Lost"],
+        "the one that the get has not acknowledged"
+    );
 }
 
 #[test]
@@ -217,7 +345,10 @@ fn a_large_body_that_leaves_the_cache_between_its_batches_is_delivered() {
         (0..batches).for_each(|_| _ = h.commit());
         h.subscribe(B, "q", prefetch(1));
         let delivered = h.deliveries();
-        assert!(delivered.len() == 1 && delivered[0].message.body == large, "after {batches} batches");
+        assert!(
+            delivered.len() == 1 && delivered[0].message.body == large,
+            "after {batches} batches"
+        );
     }
 }
 
@@ -271,13 +402,25 @@ fn a_backlog_in_many_queues_is_not_written_again() {
         h.put(message("amq.fanout", "", "m"));
         h.flush();
     }
-    assert_eq!(h.log.records.values().filter(|record| record.key[0] == 16).count(), 100);
+    assert_eq!(
+        h.log
+            .records
+            .values()
+            .filter(|record| record.key[0] == 16)
+            .count(),
+        100
+    );
 }
 
 #[test]
 fn consumers_can_free_a_full_disk() {
     let mut h = backlog(0, &[("x-max-priority", int(1))], 1000);
-    h.publish(A, with(message("", "q", "1000"), |it| it.priority = Some(1)), Some(1)).unwrap();
+    h.publish(
+        A,
+        with(message("", "q", "1000"), |it| it.priority = Some(1)),
+        Some(1),
+    )
+    .unwrap();
     h.subscribe(B, "q", prefetch(1));
     h.set_disk_full(true);
     let mut seen = Vec::new();
@@ -311,14 +454,29 @@ fn a_full_disk_keeps_a_message_until_its_dead_letter_is_committed() {
 #[test]
 fn a_policy_of_format_1_does_not_override_the_overflow_until_it_is_deleted() {
     let policy = |overflow| {
-        Policy::new("", "queues", 0, table(&[("max-length", int(1)), ("overflow", text(overflow))])).unwrap()
+        Policy::new(
+            "",
+            "queues",
+            0,
+            table(&[("max-length", int(1)), ("overflow", text(overflow))]),
+        )
+        .unwrap()
     };
     let mut h = Harness::new();
-    h.declare("q", &[("x-queue-type", text("quorum")), ("x-overflow", text("reject-publish"))]);
+    h.declare(
+        "q",
+        &[
+            ("x-queue-type", text("quorum")),
+            ("x-overflow", text("reject-publish")),
+        ],
+    );
     h.send("q", "a b c");
     h.store_policy("/", "p", policy("drop-head")).unwrap();
     h.flush();
-    h.log.append(vec![Record { key: vec![9].into(), value: Some(vec![1].into()) }]);
+    h.log.append(vec![Record {
+        key: vec![9].into(),
+        value: Some(vec![1].into()),
+    }]);
     for _ in 0..2 {
         h.restart();
         h.flush();

@@ -24,27 +24,54 @@ fn next(h: &mut Harness) -> Delivery {
     h.deliveries().pop().unwrap()
 }
 
-fn modify(h: &mut Harness, it: &Delivery, has_failed: bool, is_undeliverable: bool, annotations: Arguments) {
-    h.modify(A2, &[it.id.unwrap()], has_failed, is_undeliverable, table(annotations));
+fn modify(
+    h: &mut Harness,
+    it: &Delivery,
+    has_failed: bool,
+    is_undeliverable: bool,
+    annotations: Arguments,
+) {
+    h.modify(
+        A2,
+        &[it.id.unwrap()],
+        has_failed,
+        is_undeliverable,
+        table(annotations),
+    );
 }
 
 /// The failures, and the annotations `x-opt-…`.
 fn amended(delivery: &Delivery) -> String {
     let failures = delivery.extra_headers.get(FAILURES).map(Value::to_string);
-    let headers = delivery.message.properties.headers.iter().flat_map(|it| &it.0);
-    let annotations = headers.filter(|it| it.0.starts_with(b"x-opt-")).map(|it| it.1.to_string());
+    let headers = delivery
+        .message
+        .properties
+        .headers
+        .iter()
+        .flat_map(|it| &it.0);
+    let annotations = headers
+        .filter(|it| it.0.starts_with(b"x-opt-"))
+        .map(|it| it.1.to_string());
     Vec::from_iter(failures.into_iter().chain(annotations)).join(" ")
 }
 
 #[test]
 fn settling_returns_no_credit() {
-    for (queue, spec) in [("classic", prefetch(0)), ("quorum", prefetch(0)), ("classic", no_ack())] {
+    for (queue, spec) in [
+        ("classic", prefetch(0)),
+        ("quorum", prefetch(0)),
+        ("classic", no_ack()),
+    ] {
         let mut h = Harness::new();
         h.declare("q", &kind(queue));
         h.send("q", "a b c d");
         attach(&mut h, "q", 2, spec);
         let got = h.deliveries();
-        h.settle(A2, &Vec::from_iter(got.iter().filter_map(|it| it.id)), Outcome::Ack);
+        h.settle(
+            A2,
+            &Vec::from_iter(got.iter().filter_map(|it| it.id)),
+            Outcome::Ack,
+        );
         assert_eq!((got.len(), h.seen()), (2, String::new()));
         h.set_credit(A2, 1);
         assert_eq!(h.seen(), "c");
@@ -98,7 +125,10 @@ fn a_drain_waits_for_a_client_that_does_not_read_but_not_for_another_consumer() 
     attach(&mut h, "q", 5, prefetch(0));
     h.drain(A2);
     let seen = h.seen();
-    assert!(seen.contains("barrier") && h.counts("q") == (1, 1), "{seen}");
+    assert!(
+        seen.contains("barrier") && h.counts("q") == (1, 1),
+        "{seen}"
+    );
     h.set_writable(A2.connection, false);
     h.cancel(active);
     h.drain(A2);
@@ -109,7 +139,10 @@ fn a_drain_waits_for_a_client_that_does_not_read_but_not_for_another_consumer() 
 
 #[test]
 fn only_a_quorum_queue_counts_failures_and_keeps_annotations() {
-    for (queue, expected) in [("quorum", ["", "1 a", "1 b c", "1 b c", "2 b c"]), ("classic", [""; 5])] {
+    for (queue, expected) in [
+        ("quorum", ["", "1 a", "1 b c", "1 b c", "2 b c"]),
+        ("classic", [""; 5]),
+    ] {
         let mut h = Harness::new();
         h.declare("q", &kind(queue));
         h.send("q", "m");
@@ -117,7 +150,13 @@ fn only_a_quorum_queue_counts_failures_and_keeps_annotations() {
         let mut seen = vec![next(&mut h)];
         modify(&mut h, &seen[0], true, false, &[("x-opt-1", text("a"))]);
         seen.push(next(&mut h));
-        modify(&mut h, &seen[1], false, false, &[("x-opt-1", text("b")), ("x-opt-2", text("c"))]);
+        modify(
+            &mut h,
+            &seen[1],
+            false,
+            false,
+            &[("x-opt-1", text("b")), ("x-opt-2", text("c"))],
+        );
         seen.push(next(&mut h));
         modify(&mut h, &seen[2], false, false, &[]);
         h.close_session(A2);
@@ -138,7 +177,10 @@ fn amendments_stay_in_their_queue_and_outlast_the_trimming_of_the_journal() {
     for queue in ["q", "other", "busy"] {
         h.declare(queue, &kind("quorum"));
     }
-    h.put(with_headers(message("", "q", "m"), &[("CC", Value::Array(vec![text("other")]))]));
+    h.put(with_headers(
+        message("", "q", "m"),
+        &[("CC", Value::Array(vec![text("other")]))],
+    ));
     attach(&mut h, "q", 0, prefetch(0));
     let first = next(&mut h);
     modify(&mut h, &first, true, false, &[("x-opt-1", text("a"))]);
@@ -153,7 +195,10 @@ fn amendments_stay_in_their_queue_and_outlast_the_trimming_of_the_journal() {
     h.trim();
     assert!(!h.log.records.values().any(Record::is_foreign));
     h.restart();
-    assert_eq!([amended(&h.peek("q")[0]), amended(&h.peek("other")[0])], ["a", ""]);
+    assert_eq!(
+        [amended(&h.peek("q")[0]), amended(&h.peek("other")[0])],
+        ["a", ""]
+    );
     attach(&mut h, "q", 0, prefetch(0));
     assert_eq!(amended(&next(&mut h)), "1 a");
 }
@@ -181,8 +226,10 @@ fn only_an_amended_entry_has_the_version_that_older_builds_refuse() {
 
 #[test]
 fn a_dead_letter_has_the_failures_and_annotations() {
-    let at_least_once =
-        [("x-dead-letter-strategy", text("at-least-once")), ("x-overflow", text("reject-publish"))];
+    let at_least_once = [
+        ("x-dead-letter-strategy", text("at-least-once")),
+        ("x-overflow", text("reject-publish")),
+    ];
     for strategy in [&[][..], &at_least_once] {
         let mut h = Harness::new();
         h.declare("dead", &[]);
@@ -195,7 +242,10 @@ fn a_dead_letter_has_the_failures_and_annotations() {
         h.restart();
         attach(&mut h, "dead", 0, prefetch(0));
         let letter = next(&mut h);
-        assert_eq!((amended(&letter), deaths(&letter)), ("1 a".into(), vec!["q rejected 1".into()]));
+        assert_eq!(
+            (amended(&letter), deaths(&letter)),
+            ("1 a".into(), vec!["q rejected 1".into()])
+        );
     }
 }
 
@@ -207,14 +257,28 @@ fn annotations_beyond_a_limit_or_with_reserved_names_change_nothing() {
     attach(&mut h, "q", 0, prefetch(0));
     let names = Vec::from_iter((0..64).map(|number| format!("x-opt-n{number}")));
     let many = Vec::from_iter(names.iter().map(|name| (&name[..], int(0))));
-    let reserved = [(amqp1::SECTIONS, int(0)), ("x-death", int(0)), ("CC", int(0))];
+    let reserved = [
+        (amqp1::SECTIONS, int(0)),
+        ("x-death", int(0)),
+        ("CC", int(0)),
+    ];
     let kept = [("x-opt-1", text("a"))];
-    for annotations in [&kept[..], &reserved, &[("x-opt-1", text(&"a".repeat(16 << 10)))], &many] {
+    for annotations in [
+        &kept[..],
+        &reserved,
+        &[("x-opt-1", text(&"a".repeat(16 << 10)))],
+        &many,
+    ] {
         let delivery = next(&mut h);
         modify(&mut h, &delivery, false, false, annotations);
-        assert_eq!(h.peek("q")[0].message.properties.headers, Some(table(&kept)));
+        assert_eq!(
+            h.peek("q")[0].message.properties.headers,
+            Some(table(&kept))
+        );
     }
-    assert!(matches!(h.warnings(), [one] if one.starts_with("ignored modified annotations in queue 'q'")));
+    assert!(
+        matches!(h.warnings(), [one] if one.starts_with("ignored modified annotations in queue 'q'"))
+    );
 }
 
 #[test]
@@ -230,11 +294,19 @@ fn a_link_has_no_consumer_timeout() {
 
 #[test]
 fn only_a_release_goes_to_the_back_and_only_without_a_delivery_limit() {
-    for (limit, is_released, expected) in
-        [(-1, true, "b c bad* d"), (-1, false, "bad* b c d"), (9, true, "bad* b c d")]
-    {
+    for (limit, is_released, expected) in [
+        (-1, true, "b c bad* d"),
+        (-1, false, "bad* b c d"),
+        (9, true, "bad* b c d"),
+    ] {
         let mut h = Harness::new();
-        h.declare("q", &[("x-queue-type", text("quorum")), ("x-delivery-limit", int(limit))]);
+        h.declare(
+            "q",
+            &[
+                ("x-queue-type", text("quorum")),
+                ("x-delivery-limit", int(limit)),
+            ],
+        );
         h.send("q", "bad b c");
         attach(&mut h, "q", 0, prefetch(0));
         let bad = next(&mut h);
@@ -243,7 +315,10 @@ fn only_a_release_goes_to_the_back_and_only_without_a_delivery_limit() {
             false => modify(&mut h, &bad, true, false, &[]),
         }
         h.send("q", "d");
-        assert_eq!(Vec::from_iter(h.peek("q").iter().map(body)).join(" "), expected);
+        assert_eq!(
+            Vec::from_iter(h.peek("q").iter().map(body)).join(" "),
+            expected
+        );
         assert_eq!([(); 4].map(|()| body(&next(&mut h))).join(" "), expected);
     }
 }
@@ -252,7 +327,13 @@ fn only_a_release_goes_to_the_back_and_only_without_a_delivery_limit() {
 fn messages_at_the_back_keep_their_order_and_lose_their_priority() {
     let returned = || {
         let mut h = Harness::new();
-        h.declare("q", &[("x-queue-type", text("quorum")), ("x-delivery-limit", int(-1))]);
+        h.declare(
+            "q",
+            &[
+                ("x-queue-type", text("quorum")),
+                ("x-delivery-limit", int(-1)),
+            ],
+        );
         h.put(with(message("", "q", "high"), |it| it.priority = Some(9)));
         h.send("q", "a b");
         let (high, a) = (h.take("q"), h.take("q"));
@@ -281,16 +362,29 @@ fn the_type_of_an_annotation_goes_with_its_value_or_if_there_is_no_room() {
     h.declare("q", &kind("quorum"));
     h.send("q", "m");
     attach(&mut h, "q", 0, prefetch(0));
-    let (typed, reserved) = (format!("{}x-opt-1", amqp1::TYPED), format!("{}x-death", amqp1::TYPED));
+    let (typed, reserved) = (
+        format!("{}x-opt-1", amqp1::TYPED),
+        format!("{}x-death", amqp1::TYPED),
+    );
     let long = text(&"a".repeat(9 << 10));
     for (annotations, kept) in [
-        (&[("x-opt-1", text("a")), (&typed, int(1)), (&reserved, int(1))][..], 2),
+        (
+            &[
+                ("x-opt-1", text("a")),
+                (&typed, int(1)),
+                (&reserved, int(1)),
+            ][..],
+            2,
+        ),
         (&[("x-opt-1", text("a"))], 1),
         (&[("x-opt-1", long.clone()), (&typed, long)], 1),
     ] {
         let delivery = next(&mut h);
         modify(&mut h, &delivery, false, false, annotations);
-        assert_eq!(h.peek("q")[0].message.properties.headers, Some(table(&annotations[..kept])));
+        assert_eq!(
+            h.peek("q")[0].message.properties.headers,
+            Some(table(&annotations[..kept]))
+        );
     }
 }
 
@@ -300,8 +394,13 @@ fn any_session_replies_to_a_link_until_it_detaches() {
     let consumer = attach(&mut h, "amq.rabbitmq.reply-to", 1, no_ack());
     let name = h.queue_of(consumer).unwrap().clone();
     h.declare("q", &[]);
-    h.put(with(message("", "q", "ping"), |it| it.reply_to = Some(name.to_string().into())));
-    assert_eq!(h.take("q").message.properties.reply_to.as_deref(), Some(name.as_bytes()));
+    h.put(with(message("", "q", "ping"), |it| {
+        it.reply_to = Some(name.to_string().into())
+    }));
+    assert_eq!(
+        h.take("q").message.properties.reply_to.as_deref(),
+        Some(name.as_bytes())
+    );
     for body in ["a", "b"] {
         assert_eq!(h.publish(B, message("", &name, body), None), Ok(None));
     }
@@ -322,7 +421,9 @@ fn reading(spec: ConsumerSpec) -> (Harness, ReaderId) {
 }
 
 fn give(h: &mut Harness, reader: ReaderId, words: &str) {
-    words.split(' ').for_each(|word| h.topic_record(reader, 0, 0, message("", "s", word)));
+    words
+        .split(' ')
+        .for_each(|word| h.topic_record(reader, 0, 0, message("", "s", word)));
 }
 
 #[test]
@@ -337,7 +438,10 @@ fn a_stream_keeps_the_records_for_which_the_credit_has_gone() {
         assert_eq!((h.seen(), requests(&mut h).0), ("a".into(), String::new()));
         h.set_credit(A2, 6);
         h.drain(A2);
-        assert_eq!((h.seen(), requests(&mut h).0), ("b c d e".into(), "credit 2, credit 0".into()));
+        assert_eq!(
+            (h.seen(), requests(&mut h).0),
+            ("b c d e".into(), "credit 2, credit 0".into())
+        );
         give(&mut h, reader, "f");
         h.caught_up(reader, 1);
         assert_eq!(h.seen(), "f barrier");
@@ -349,10 +453,16 @@ fn an_empty_filter_value_counts_as_none() {
     for (matches_unfiltered, expected) in [(true, "empty apple"), (false, "apple")] {
         let unfiltered = ("x-stream-match-unfiltered", Value::Bool(matches_unfiltered));
         let arguments = table(&[("x-stream-filter", text("apple")), unfiltered]);
-        let (mut h, reader) = reading(ConsumerSpec { arguments, ..no_ack() });
+        let (mut h, reader) = reading(ConsumerSpec {
+            arguments,
+            ..no_ack()
+        });
         h.set_credit(A2, 5);
         for (body, value) in [("empty", ""), ("pear", "pear"), ("apple", "apple")] {
-            let record = with_headers(message("", "s", body), &[("x-stream-filter-value", text(value))]);
+            let record = with_headers(
+                message("", "s", body),
+                &[("x-stream-filter-value", text(value))],
+            );
             h.topic_record(reader, 0, 0, record);
         }
         assert_eq!(h.seen(), expected);

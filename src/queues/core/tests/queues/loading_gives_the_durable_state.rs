@@ -8,7 +8,9 @@ use tabmq_queues::*;
 
 use crate::harness::*;
 
-const QUEUES: [&str; 7] = ["plain", "priority", "quorum", "short", "ttl", "dead", "memory"];
+const QUEUES: [&str; 7] = [
+    "plain", "priority", "quorum", "short", "ttl", "dead", "memory",
+];
 const SESSIONS: [SessionId; 3] = [A, A2, B];
 
 /// The durable part of the state.
@@ -45,8 +47,10 @@ fn for_any_committed_prefix() {
     let (mut fetches, mut trimmed) = (0, 0);
     for seed in 0..seeds {
         println!("seed {seed}");
-        let mut run =
-            Run::new(Harness::with_cache([0, 20 << 10, 8 << 20][seed as usize % 3]), Rng::new(seed));
+        let mut run = Run::new(
+            Harness::with_cache([0, 20 << 10, 8 << 20][seed as usize % 3]),
+            Rng::new(seed),
+        );
         for step in 0..1500 {
             run.call(step);
             run.serve();
@@ -60,13 +64,23 @@ fn for_any_committed_prefix() {
 
 fn spec(queue: &str) -> QueueSpec {
     match queue {
-        "priority" => durable(&[("x-max-priority", int(3)), ("x-dead-letter-exchange", text("amq.fanout"))]),
-        "quorum" => {
-            durable(&dead_to("dead", &[("x-queue-type", text("quorum")), ("x-delivery-limit", int(1))]))
-        }
+        "priority" => durable(&[
+            ("x-max-priority", int(3)),
+            ("x-dead-letter-exchange", text("amq.fanout")),
+        ]),
+        "quorum" => durable(&dead_to(
+            "dead",
+            &[
+                ("x-queue-type", text("quorum")),
+                ("x-delivery-limit", int(1)),
+            ],
+        )),
         "short" => durable(&dead_to("ttl", &[("x-max-length", int(3))])),
         "ttl" => durable(&dead_to("dead", &[("x-message-ttl", int(40))])),
-        "memory" => QueueSpec { durable: false, ..durable(&dead_to("dead", &[])) },
+        "memory" => QueueSpec {
+            durable: false,
+            ..durable(&dead_to("dead", &[]))
+        },
         _ => durable(&[]),
     }
 }
@@ -80,18 +94,35 @@ fn body_of(text: &str) -> String {
 fn definitions(queues: &Queues) -> Vec<String> {
     let is_durable = |name: &str| queues.exchange("/", name).unwrap().spec.durable;
     let is_stored = |(source, binding): &(&Name, &Binding)| match &binding.destination {
-        Destination::Queue(name) => is_durable(source) && queues.queue("/", name).unwrap().spec.durable,
+        Destination::Queue(name) => {
+            is_durable(source) && queues.queue("/", name).unwrap().spec.durable
+        }
         Destination::Exchange(name) => is_durable(source) && is_durable(name),
     };
     let mut all = Vec::from_iter(queues.users().map(|it| format!("{it:?}")));
-    all.extend(queues.policies("/").map(|(name, it)| format!("{name} {:?}", it.definition)));
     all.extend(
-        queues.exchanges("/").filter(|it| it.spec.durable).map(|it| format!("{} {:?}", it.name, it.spec)),
+        queues
+            .policies("/")
+            .map(|(name, it)| format!("{name} {:?}", it.definition)),
     );
     all.extend(
-        queues.queues("/").filter(|it| it.spec.durable).map(|it| format!("{} {:?}", it.name, it.settings)),
+        queues
+            .exchanges("/")
+            .filter(|it| it.spec.durable)
+            .map(|it| format!("{} {:?}", it.name, it.spec)),
     );
-    all.extend(queues.bindings("/").filter(is_stored).map(|it| format!("{it:?}")));
+    all.extend(
+        queues
+            .queues("/")
+            .filter(|it| it.spec.durable)
+            .map(|it| format!("{} {:?}", it.name, it.settings)),
+    );
+    all.extend(
+        queues
+            .bindings("/")
+            .filter(is_stored)
+            .map(|it| format!("{it:?}")),
+    );
     all
 }
 
@@ -103,9 +134,16 @@ fn list_no_topics(h: &mut Harness) {
 
 /// The entries of a server that has just loaded: the ready ones, and those that were rejected and are still to be routed.
 fn stored(loaded: &Harness) -> BTreeSet<(Name, MessageId)> {
-    let ready =
-        QUEUES.iter().flat_map(|name| loaded.ready_messages("/", name).map(|it| ((*name).into(), it.id)));
-    let mut later = Harness { queues: loaded.queues.clone(), log: loaded.log.clone(), ..*loaded };
+    let ready = QUEUES.iter().flat_map(|name| {
+        loaded
+            .ready_messages("/", name)
+            .map(|it| ((*name).into(), it.id))
+    });
+    let mut later = Harness {
+        queues: loaded.queues.clone(),
+        log: loaded.log.clone(),
+        ..*loaded
+    };
     later.set_tracing(true);
     list_no_topics(&mut later);
     later.outputs();
@@ -151,18 +189,30 @@ impl Run {
     }
 
     fn message(&mut self) -> Message {
-        let length = if self.chance(150) { 1_200_000 } else { self.pick(&[10, 500, 9000]) };
-        let (mode, key, exchange) =
-            (self.pick(&[1, 2, 2, 2]), self.pick(&QUEUES), self.pick(&["", "", "x", "amq.fanout"]));
+        let length = if self.chance(150) {
+            1_200_000
+        } else {
+            self.pick(&[10, 500, 9000])
+        };
+        let (mode, key, exchange) = (
+            self.pick(&[1, 2, 2, 2]),
+            self.pick(&QUEUES),
+            self.pick(&["", "", "x", "amq.fanout"]),
+        );
         let body = body_of(&format!("{}{length}", if mode == 2 { 'p' } else { 't' }));
         let priority = Some(self.rng.below(7) as u8);
-        with(message(exchange, key, &body), |it| (it.delivery_mode, it.priority) = (Some(mode), priority))
+        with(message(exchange, key, &body), |it| {
+            (it.delivery_mode, it.priority) = (Some(mode), priority)
+        })
     }
 
     /// One call of a client or an operator. Many are refused.
     fn call(&mut self, step: u64) {
-        let (session, queue, source) =
-            (self.pick(&SESSIONS), self.pick(&QUEUES), self.pick(&["x", "amq.fanout"]));
+        let (session, queue, source) = (
+            self.pick(&SESSIONS),
+            self.pick(&QUEUES),
+            self.pick(&["x", "amq.fanout"]),
+        );
         let flag = self.chance(2);
         match self.rng.below(100) {
             0..30 => {
@@ -186,17 +236,28 @@ impl Run {
             73..75 => drop(self.h.declare_exchange(
                 A,
                 "x",
-                Some(ExchangeSpec { auto_delete: flag, ..exchange("topic", &[]) }),
+                Some(ExchangeSpec {
+                    auto_delete: flag,
+                    ..exchange("topic", &[])
+                }),
             )),
             75..80 => drop(self.h.get(session, queue, flag)),
             80..83 => {
-                let spec = if self.chance(3) { no_ack() } else { prefetch(self.pick(&[0, 1, 5])) };
+                let spec = if self.chance(3) {
+                    no_ack()
+                } else {
+                    prefetch(self.pick(&[0, 1, 5]))
+                };
                 if let Ok(consumer) = self.h.consume(session, queue, spec) {
                     self.h.start(consumer);
                     self.consumers.push(consumer);
                 }
             }
-            83 => self.consumers.pop().into_iter().for_each(|consumer| self.h.cancel(consumer)),
+            83 => self
+                .consumers
+                .pop()
+                .into_iter()
+                .for_each(|consumer| self.h.cancel(consumer)),
             84 if session != A => {
                 self.h.close_session(session);
                 self.h.open_session(session);
@@ -217,10 +278,17 @@ impl Run {
     }
 
     fn settle(&mut self) {
-        let outcome =
-            self.pick(&[Outcome::Ack, Outcome::Ack, Outcome::Ack, Outcome::Requeue, Outcome::Reject]);
+        let outcome = self.pick(&[
+            Outcome::Ack,
+            Outcome::Ack,
+            Outcome::Ack,
+            Outcome::Requeue,
+            Outcome::Reject,
+        ]);
         for _ in 0..self.rng.below(4).min(self.held.len() as u64) {
-            let (session, id) = self.held.swap_remove(self.rng.below(self.held.len() as u64) as usize);
+            let (session, id) = self
+                .held
+                .swap_remove(self.rng.below(self.held.len() as u64) as usize);
             self.h.settle(session, &[id], outcome);
         }
     }
@@ -253,7 +321,10 @@ impl Run {
             let mut h = Harness::load(self.h.log.clone(), self.h.now(), self.h.cache_bytes);
             h.fetches = self.h.fetches;
             self.follow_events();
-            *self = Self { texts: std::mem::take(&mut self.texts), ..Self::new(h, self.rng.clone()) };
+            *self = Self {
+                texts: std::mem::take(&mut self.texts),
+                ..Self::new(h, self.rng.clone())
+            };
         }
     }
 
@@ -274,9 +345,15 @@ impl Run {
     fn follow_events(&mut self) {
         while let Some(event) = self.h.pop_event() {
             match event {
-                Event::Routed { message, text, queues, .. } => {
+                Event::Routed {
+                    message,
+                    text,
+                    queues,
+                    ..
+                } => {
                     for queue in queues {
-                        let is_stored = &*queue == "quorum" || &*queue != "memory" && text.starts_with('p');
+                        let is_stored =
+                            &*queue == "quorum" || &*queue != "memory" && text.starts_with('p');
                         assert_eq!(self.entries.insert((queue, message), is_stored), None);
                     }
                     self.texts.insert(message, text);
@@ -288,7 +365,8 @@ impl Run {
                     assert!(self.entries.remove(&(queue.clone(), message)).is_some());
                     self.finished.insert((queue, message));
                 }
-                Event::Delivered { queue, message, .. } | Event::Requeued { queue, message, .. } => {
+                Event::Delivered { queue, message, .. }
+                | Event::Requeued { queue, message, .. } => {
                     assert!(self.entries.contains_key(&(queue, message)));
                 }
             }
@@ -299,16 +377,25 @@ impl Run {
         self.follow_events();
         let batches = Vec::from_iter(std::iter::from_fn(|| self.h.take_batch()));
         let is_new = !batches.is_empty();
-        self.taken.extend(batches.into_iter().map(|batch| (batch, None)));
+        self.taken
+            .extend(batches.into_iter().map(|batch| (batch, None)));
         if let Some((_, state)) = self.taken.back_mut().filter(|_| is_new) {
-            let entries =
-                self.entries.iter().filter(|(_, is_stored)| **is_stored).map(|(entry, _)| entry.clone());
-            *state = Some(Durable { definitions: definitions(&self.h), entries: entries.collect() });
+            let entries = self
+                .entries
+                .iter()
+                .filter(|(_, is_stored)| **is_stored)
+                .map(|(entry, _)| entry.clone());
+            *state = Some(Durable {
+                definitions: definitions(&self.h),
+                entries: entries.collect(),
+            });
         }
     }
 
     fn commit(&mut self) -> bool {
-        let Some((batch, state)) = self.taken.pop_front() else { return false };
+        let Some((batch, state)) = self.taken.pop_front() else {
+            return false;
+        };
         let base = self.h.log.append(batch);
         self.h.committed(base);
         self.committed = state;
@@ -319,14 +406,21 @@ impl Run {
     fn check_load(&mut self) {
         self.follow_events();
         let mut loaded = Harness::load(self.h.log.clone(), self.h.now(), self.h.cache_bytes);
-        let mut found = Durable { definitions: definitions(&loaded), entries: stored(&loaded) };
+        let mut found = Durable {
+            definitions: definitions(&loaded),
+            entries: stored(&loaded),
+        };
         if let Some(expected) = &self.committed {
             if self.has_trimmed_early {
-                found.entries.extend(expected.entries.intersection(&self.finished).cloned());
+                found
+                    .entries
+                    .extend(expected.entries.intersection(&self.finished).cloned());
             }
             assert_eq!(&found, expected);
         }
-        QUEUES.iter().for_each(|queue| drop(loaded.browse(A, queue, 0, 5)));
+        QUEUES
+            .iter()
+            .for_each(|queue| drop(loaded.browse(A, queue, 0, 5)));
         for delivery in deliveries(loaded.outputs()) {
             assert!(delivery.message.body == body_of(&self.texts[&delivery.message_id]));
         }
@@ -345,15 +439,33 @@ impl Run {
         self.check_load();
         assert_eq!(self.unconfirmed, BTreeSet::new());
         for name in QUEUES {
-            let count = self.h.queue("/", name).map_or(0, |queue| queue.ready + queue.unacked);
-            assert_eq!(self.entries.keys().filter(|(queue, _)| **queue == *name).count() as u64, count);
+            let count = self
+                .h
+                .queue("/", name)
+                .map_or(0, |queue| queue.ready + queue.unacked);
+            assert_eq!(
+                self.entries
+                    .keys()
+                    .filter(|(queue, _)| **queue == *name)
+                    .count() as u64,
+                count
+            );
         }
-        QUEUES.iter().for_each(|queue| drop(self.h.delete_queue(A, queue, false, false)));
+        QUEUES
+            .iter()
+            .for_each(|queue| drop(self.h.delete_queue(A, queue, false, false)));
         self.h.flush();
         assert_eq!((self.h.cached_bytes(), self.h.transient_bytes()), (0, 0));
         let start = self.h.trim_offset();
         self.h.log.compact();
         assert!(self.h.log.records.values().all(|record| record.key[0] < 16));
-        assert_eq!(self.h.log.records.first_key_value().map(|(offset, _)| *offset), Some(start));
+        assert_eq!(
+            self.h
+                .log
+                .records
+                .first_key_value()
+                .map(|(offset, _)| *offset),
+            Some(start)
+        );
     }
 }

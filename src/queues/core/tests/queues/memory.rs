@@ -13,12 +13,17 @@ fn fill(h: &mut Harness, queues: &[String], mut log: Option<&mut Log>) {
     let mut end = h.log.end;
     for round in 0..COUNT / 100 {
         for at in 0..100 {
-            h.put(message("", &queues[at % queues.len()], &"x".repeat((round + at) % 50)));
+            h.put(message(
+                "",
+                &queues[at % queues.len()],
+                &"x".repeat((round + at) % 50),
+            ));
         }
         while let Some(batch) = h.take_batch() {
             let (base, count) = (end, batch.len() as i64);
             end += count;
-            log.iter_mut().for_each(|log| log.records.extend((base..).zip(batch.clone())));
+            log.iter_mut()
+                .for_each(|log| log.records.extend((base..).zip(batch.clone())));
             h.committed(base);
         }
     }
@@ -34,7 +39,10 @@ fn empty(queues: usize) -> (Harness, Vec<String>) {
 
 fn check(what: &str, work: impl FnOnce()) {
     let each = measure(work).bytes_max as usize / COUNT;
-    assert!(each <= BYTES_EACH_MAX, "{what}: {each} bytes for each message at the peak");
+    assert!(
+        each <= BYTES_EACH_MAX,
+        "{what}: {each} bytes for each message at the peak"
+    );
 }
 
 #[test]
@@ -51,15 +59,24 @@ fn loading_takes_no_more_and_keeps_the_order() {
     let (mut h, names) = empty(10);
     let mut log = h.log.clone();
     fill(&mut h, &names, Some(&mut log));
-    let mut queues = Queues::new(START, Options { seed: 1, cache_bytes: 20_000 });
+    let mut queues = Queues::new(
+        START,
+        Options {
+            seed: 1,
+            cache_bytes: 20_000,
+        },
+    );
     // A first clone of a `Bytes` allocates.
     let records = log.records.clone();
     check("loading", || {
-        records.iter().for_each(|(offset, record)| queues.load(*offset, record.clone()).unwrap());
+        records
+            .iter()
+            .for_each(|(offset, record)| queues.load(*offset, record.clone()).unwrap());
         queues.loaded(START).unwrap();
     });
     for name in &names {
-        let ids = |queues: &Queues| Vec::from_iter(queues.ready_messages("/", name).map(|view| view.id));
+        let ids =
+            |queues: &Queues| Vec::from_iter(queues.ready_messages("/", name).map(|view| view.id));
         assert_eq!((ids(&queues).len(), ids(&queues)), (COUNT / 10, ids(&h)));
     }
 }

@@ -38,11 +38,19 @@ fn an_alternate_exchange_gets_what_matches_no_binding() {
 fn cc_and_bcc_are_more_keys_and_nobody_sees_bcc() {
     let mut h = Harness::new();
     let cc = ("CC", Value::Array(vec![text("b"), text("a"), int(1)]));
-    ["a", "b", "c"].iter().for_each(|queue| h.declare(queue, &[]));
-    h.put(with_headers(message("", "a", "m"), &[cc.clone(), ("BCC", Value::Array(vec![text("c")]))]));
+    ["a", "b", "c"]
+        .iter()
+        .for_each(|queue| h.declare(queue, &[]));
+    h.put(with_headers(
+        message("", "a", "m"),
+        &[cc.clone(), ("BCC", Value::Array(vec![text("c")]))],
+    ));
     for queue in ["a", "b", "c"] {
-        let headers =
-            Vec::from_iter(h.peek(queue).iter().map(|it| it.message.properties.headers.clone().unwrap()));
+        let headers = Vec::from_iter(
+            h.peek(queue)
+                .iter()
+                .map(|it| it.message.properties.headers.clone().unwrap()),
+        );
         assert_eq!(headers, [table(std::slice::from_ref(&cc))]);
     }
 }
@@ -50,23 +58,42 @@ fn cc_and_bcc_are_more_keys_and_nobody_sees_bcc() {
 #[test]
 fn a_wrong_message_is_refused() {
     let mut h = Harness::new();
-    h.declare_exchange(A, "inner", Some(ExchangeSpec { internal: true, ..exchange("fanout", &[]) })).unwrap();
+    h.declare_exchange(
+        A,
+        "inner",
+        Some(ExchangeSpec {
+            internal: true,
+            ..exchange("fanout", &[])
+        }),
+    )
+    .unwrap();
     let plain = || message("", "q", "");
     for (message, expected) in [
         (message("x", "", ""), "no exchange 'x' in vhost '/'"),
-        (message("inner", "", ""), "cannot publish to internal exchange 'inner' in vhost '/'"),
-        (message("", &"k".repeat(256), ""), "the routing key is longer than 255 bytes"),
+        (
+            message("inner", "", ""),
+            "cannot publish to internal exchange 'inner' in vhost '/'",
+        ),
+        (
+            message("", &"k".repeat(256), ""),
+            "the routing key is longer than 255 bytes",
+        ),
         (
             message("", "", &" ".repeat((16 << 20) + 1)),
             "message size 16777217 is larger than configured max size 16777216",
         ),
-        (with(plain(), |it| it.expiration = Some("soon".into())), "invalid expiration 'soon': no_integer"),
+        (
+            with(plain(), |it| it.expiration = Some("soon".into())),
+            "invalid expiration 'soon': no_integer",
+        ),
         (
             with(plain(), |it| it.user_id = Some("ann".into())),
             "user_id property set to 'ann' but authenticated user was 'guest'",
         ),
         (
-            with(plain(), |it| it.reply_to = Some("amq.rabbitmq.reply-to".into())),
+            with(plain(), |it| {
+                it.reply_to = Some("amq.rabbitmq.reply-to".into())
+            }),
             "fast reply consumer does not exist",
         ),
         (
@@ -84,10 +111,16 @@ fn a_wrong_message_is_refused() {
 fn only_what_is_stored_waits_for_its_commit() {
     let mut h = Harness::new();
     h.declare("q", &[]);
-    h.declare_queue(A, "memory", Some(QueueSpec::default())).unwrap();
+    h.declare_queue(A, "memory", Some(QueueSpec::default()))
+        .unwrap();
     h.flush();
     h.publish(A, message("", "memory", "a"), Some(1)).unwrap();
-    h.publish(A, with(message("", "q", "b"), |it| it.delivery_mode = None), Some(2)).unwrap();
+    h.publish(
+        A,
+        with(message("", "q", "b"), |it| it.delivery_mode = None),
+        Some(2),
+    )
+    .unwrap();
     h.publish(A, message("", "nowhere", "c"), Some(3)).unwrap();
     assert_eq!(h.uncommitted_bytes(), 0);
     h.publish(A, message("", "q", "d"), Some(4)).unwrap();
@@ -111,19 +144,36 @@ fn a_new_session_gets_no_confirm_of_an_old_one_with_its_number() {
 #[test]
 fn a_delayed_exchange_routes_each_message_when_it_is_due_also_after_a_restart() {
     let mut h = Harness::with_cache(0);
-    h.declare_x("later", "x-delayed-message", &[("x-delayed-type", text("fanout"))]);
+    h.declare_x(
+        "later",
+        "x-delayed-message",
+        &[("x-delayed-type", text("fanout"))],
+    );
     h.declare("q", &[]);
     h.bind(A, "later", to_queue("q", "")).unwrap();
-    for (body, delay) in [("300", int(300)), ("100", text("100")), ("now", int(-5)), ("200", Value::I16(200))]
-    {
-        h.put(with_headers(message("later", "", body), &[("x-delay", delay)]));
+    for (body, delay) in [
+        ("300", int(300)),
+        ("100", text("100")),
+        ("now", int(-5)),
+        ("200", Value::I16(200)),
+    ] {
+        h.put(with_headers(
+            message("later", "", body),
+            &[("x-delay", delay)],
+        ));
     }
     h.wait(199);
-    assert_eq!((h.bodies("q"), h.exchange("/", "later").unwrap().delayed), ("now 100".into(), 2));
+    assert_eq!(
+        (h.bodies("q"), h.exchange("/", "later").unwrap().delayed),
+        ("now 100".into(), 2)
+    );
     h.restart();
     h.wait(100);
     assert_eq!(h.bodies("q"), "now* 100* 200 300");
-    assert_eq!(h.peek("q")[3].message.properties.headers, Some(table(&[("x-delay", Value::I64(-300))])));
+    assert_eq!(
+        h.peek("q")[3].message.properties.headers,
+        Some(table(&[("x-delay", Value::I64(-300))]))
+    );
 }
 
 #[test]
@@ -131,13 +181,36 @@ fn a_direct_reply_reaches_the_session_that_asked() {
     const REPLY_TO: &str = "amq.rabbitmq.reply-to";
     let mut h = Harness::new();
     h.declare("rpc", &[]);
-    assert_eq!(h.consume(A, REPLY_TO, prefetch(0)).unwrap_err().text, "reply consumer cannot acknowledge");
+    assert_eq!(
+        h.consume(A, REPLY_TO, prefetch(0)).unwrap_err().text,
+        "reply consumer cannot acknowledge"
+    );
     let consumer = h.subscribe(A, REPLY_TO, no_ack());
-    assert_eq!(h.consume(A, REPLY_TO, no_ack()).unwrap_err().text, "reply consumer already set");
-    h.put(with(message("", "rpc", "question"), |it| it.reply_to = Some(REPLY_TO.into())));
-    let name = String::from_utf8(h.take("rpc").message.properties.reply_to.clone().unwrap().into()).unwrap();
+    assert_eq!(
+        h.consume(A, REPLY_TO, no_ack()).unwrap_err().text,
+        "reply consumer already set"
+    );
+    h.put(with(message("", "rpc", "question"), |it| {
+        it.reply_to = Some(REPLY_TO.into())
+    }));
+    let name = String::from_utf8(
+        h.take("rpc")
+            .message
+            .properties
+            .reply_to
+            .clone()
+            .unwrap()
+            .into(),
+    )
+    .unwrap();
     assert_eq!(h.declare_queue(B, &name, None).unwrap().consumers, 1);
-    assert_eq!((h.queues("/").count(), h.get(B, &name, true).unwrap_err().kind), (1, ErrorKind::NotFound));
+    assert_eq!(
+        (
+            h.queues("/").count(),
+            h.get(B, &name, true).unwrap_err().kind
+        ),
+        (1, ErrorKind::NotFound)
+    );
     h.publish(B, message("", &name, "answer"), None).unwrap();
     assert_eq!(h.seen(), "answer");
     h.cancel(consumer);
@@ -157,12 +230,30 @@ fn the_trace_tells_each_step() {
     h.end(A, &[delivery], Outcome::Requeue);
     h.purge(A, "dead").unwrap();
     let events = Vec::from_iter(std::iter::from_fn(|| h.pop_event()));
-    let kinds =
-        Vec::from_iter(events.iter().map(|event| format!("{event:?}").split(' ').next().unwrap().to_owned()));
-    assert_eq!(kinds, ["Routed", "Delivered", "DeadLettered", "Routed", "Delivered", "Requeued", "Dropped"]);
-    let (Event::Routed { message, text, .. }, Event::Routed { cause, queues, .. }) = (&events[0], &events[3])
+    let kinds = Vec::from_iter(
+        events
+            .iter()
+            .map(|event| format!("{event:?}").split(' ').next().unwrap().to_owned()),
+    );
+    assert_eq!(
+        kinds,
+        [
+            "Routed",
+            "Delivered",
+            "DeadLettered",
+            "Routed",
+            "Delivered",
+            "Requeued",
+            "Dropped"
+        ]
+    );
+    let (Event::Routed { message, text, .. }, Event::Routed { cause, queues, .. }) =
+        (&events[0], &events[3])
     else {
         unreachable!()
     };
-    assert_eq!((Some(*message), &*queues[0], text), (*cause, "dead", &format!("ab{}", "큐".repeat(20))));
+    assert_eq!(
+        (Some(*message), &*queues[0], text),
+        (*cause, "dead", &format!("ab{}", "큐".repeat(20)))
+    );
 }

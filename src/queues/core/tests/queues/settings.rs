@@ -8,8 +8,16 @@ use crate::harness::*;
 
 /// Reads `name=value name=value`.
 pub fn settings(list: &str) -> Vec<(&str, Value)> {
-    let value = |word: &str| word.parse().map(int).or(word.parse().map(Value::Bool)).unwrap_or(text(word));
-    list.split(' ').filter_map(|pair| pair.split_once('=')).map(|(name, word)| (name, value(word))).collect()
+    let value = |word: &str| {
+        word.parse()
+            .map(int)
+            .or(word.parse().map(Value::Bool))
+            .unwrap_or(text(word))
+    };
+    list.split(' ')
+        .filter_map(|pair| pair.split_once('='))
+        .map(|(name, word)| (name, value(word)))
+        .collect()
 }
 
 /// A policy for the name `work`.
@@ -24,7 +32,8 @@ fn run(list: &str) -> (String, String) {
     let all = settings(&list);
     let of = |prefix| {
         Vec::from_iter(
-            all.iter().filter_map(|(name, it)| Some((name.strip_prefix::<&str>(prefix)?, it.clone()))),
+            all.iter()
+                .filter_map(|(name, it)| Some((name.strip_prefix::<&str>(prefix)?, it.clone()))),
         )
     };
     let (mut h, mut seen) = (Harness::new(), String::new());
@@ -34,13 +43,31 @@ fn run(list: &str) -> (String, String) {
     }
     h.declare("work", &of("queue:"));
     h.declare("other", &[]);
-    h.declare_x("work", of("kind:").first().map_or("direct", |(kind, _)| kind), &of("exchange:"));
-    h.bind(A, "work", Binding { arguments: table(&of("binding:")), ..to_queue("other", "1") }).unwrap();
+    h.declare_x(
+        "work",
+        of("kind:").first().map_or("direct", |(kind, _)| kind),
+        &of("exchange:"),
+    );
+    h.bind(
+        A,
+        "work",
+        Binding {
+            arguments: table(&of("binding:")),
+            ..to_queue("other", "1")
+        },
+    )
+    .unwrap();
     h.bind(A, "amq.fanout", to_queue("other", "")).unwrap();
     h.put(message("work", "stray", "stray"));
     let messages = [
-        with_headers(message("", "work", "a"), &settings("x-stream-filter-value=eu")),
-        with_headers(message("", "work", "b"), &settings("x-stream-filter-value=us")),
+        with_headers(
+            message("", "work", "a"),
+            &settings("x-stream-filter-value=eu"),
+        ),
+        with_headers(
+            message("", "work", "b"),
+            &settings("x-stream-filter-value=us"),
+        ),
         with(message("", "work", "c"), |it| it.priority = Some(3)),
     ];
     let spec = ConsumerSpec {
@@ -55,7 +82,9 @@ fn run(list: &str) -> (String, String) {
     };
     if is_stream {
         let consumer = h.subscribe(B, "work", spec);
-        (0..).zip(messages).for_each(|(at, it)| h.topic_record(ReaderId(consumer.0), 0, at, it));
+        (0..)
+            .zip(messages)
+            .for_each(|(at, it)| h.topic_record(ReaderId(consumer.0), 0, at, it));
     } else {
         seen += &format!("ready({}) ", h.bodies("work"));
         for outcome in [Outcome::Reject, Outcome::Requeue] {
@@ -84,7 +113,10 @@ fn run(list: &str) -> (String, String) {
         seen += &format!("late({})", bind_late(&mut h));
     }
     while let Some(request) = h.pop_topic_request() {
-        if matches!(request, TopicRequest::Create { .. } | TopicRequest::Open { .. }) {
+        if matches!(
+            request,
+            TopicRequest::Create { .. } | TopicRequest::Open { .. }
+        ) {
             seen += &format!("{request:?}").replace('"', "");
         }
     }
@@ -98,13 +130,18 @@ fn bind_late(h: &mut Harness) -> String {
     h.bind(A, "work", to_queue("late", "1")).unwrap();
     let replayed = h.purge(A, "late").unwrap();
     for id in ["a", "b", "c", "d", "e", "f", "g", "h"] {
-        h.put(with(with_headers(message("work", "", ""), &[("id", text(id))]), |it| {
-            it.message_id = Some(id.into())
-        }));
+        h.put(with(
+            with_headers(message("work", "", ""), &[("id", text(id))]),
+            |it| it.message_id = Some(id.into()),
+        ));
     }
     format!(
         "{replayed} replayed, {}",
-        if (1..8).contains(&h.counts("late").0) { "some" } else { "all or none" }
+        if (1..8).contains(&h.counts("late").0) {
+            "some"
+        } else {
+            "all or none"
+        }
     )
 }
 
@@ -120,9 +157,17 @@ const EFFECTS: &[(&str, &str, &str)] = &[
     ("x-max-length-bytes=1", "", "ready(c)"),
     ("x-max-length-bytes=7", STREAM, "(retention.bytes, 7)"),
     ("x-overflow=reject-publish", "x-max-length=2", "ready(a b)"),
-    ("overflow=reject-publish", "x-queue-type=quorum x-overflow=drop-head x-max-length=2", "ready(a b)"),
+    (
+        "overflow=reject-publish",
+        "x-queue-type=quorum x-overflow=drop-head x-max-length=2",
+        "ready(a b)",
+    ),
     ("x-dead-letter-exchange=amq.fanout", "", "other(a)"),
-    ("x-dead-letter-routing-key=other", "x-dead-letter-exchange=", "other(a)"),
+    (
+        "x-dead-letter-routing-key=other",
+        "x-dead-letter-exchange=",
+        "other(a)",
+    ),
     (
         "x-dead-letter-strategy=at-least-once",
         "x-queue-type=quorum x-overflow=reject-publish x-dead-letter-exchange=none",
@@ -134,8 +179,16 @@ const EFFECTS: &[(&str, &str, &str)] = &[
     ("x-max-priority=5", "", "ready(c a b)"),
     ("x-single-active-consumer=true", "", "consumed(d e)"),
     ("x-max-age=2s", STREAM, "(retention.ms, 2000)"),
-    ("max-age=9s", "x-queue-type=stream x-max-age=2s", "(retention.ms, 9000)"),
-    ("x-stream-max-segment-size-bytes=2000000", STREAM, "(segment.bytes, 2000000)"),
+    (
+        "max-age=9s",
+        "x-queue-type=stream x-max-age=2s",
+        "(retention.ms, 9000)",
+    ),
+    (
+        "x-stream-max-segment-size-bytes=2000000",
+        STREAM,
+        "(segment.bytes, 2000000)",
+    ),
     ("x-kafka-topic=t", "", "topic: t, from: First"),
     ("x-jms-selector=JMSPriority=3", "", "ready(c)"),
     ("exchange:alternate-exchange=amq.fanout", "", "other(stray)"),
@@ -145,9 +198,21 @@ const EFFECTS: &[(&str, &str, &str)] = &[
         "kind:x-delayed-message= exchange:x-delayed-type=direct",
         "other(stray)",
     ),
-    ("exchange:hash-header=id", "kind:x-consistent-hash=", "some)"),
-    ("exchange:hash-property=message_id", "kind:x-consistent-hash=", "some)"),
-    ("exchange:x-recent-history-length=1", "kind:x-recent-history=", "late(1 replayed"),
+    (
+        "exchange:hash-header=id",
+        "kind:x-consistent-hash=",
+        "some)",
+    ),
+    (
+        "exchange:hash-property=message_id",
+        "kind:x-consistent-hash=",
+        "some)",
+    ),
+    (
+        "exchange:x-recent-history-length=1",
+        "kind:x-recent-history=",
+        "late(1 replayed",
+    ),
     ("binding:arguments=1", "kind:headers=", "other()"),
     ("consumer:x-priority=1", "", "consumed(B:d B:e)"),
     ("consumer:x-stream-offset=first", STREAM, "from: First"),
@@ -161,7 +226,13 @@ const EFFECTS: &[(&str, &str, &str)] = &[
 ];
 
 fn name_of(setting: &str) -> &str {
-    setting.split('=').next().unwrap().rsplit(':').next().unwrap()
+    setting
+        .split('=')
+        .next()
+        .unwrap()
+        .rsplit(':')
+        .next()
+        .unwrap()
 }
 
 /// The settings of queues, exchanges, bindings and consumers in the docs, with or without an effect. The protocols' tests have
@@ -171,7 +242,9 @@ fn documented(has_effect: bool) -> Vec<&'static str> {
         .lines()
         .map(|line| Vec::from_iter(line.split('|').map(str::trim)));
     let names: Vec<_> = rows
-        .filter(|row| row.len() == 6 && ["queue", "exchange", "binding", "consumer"].contains(&row[1]))
+        .filter(|row| {
+            row.len() == 6 && ["queue", "exchange", "binding", "consumer"].contains(&row[1])
+        })
         .filter(|row| (row[3] != "None.") == has_effect && !row[2].contains("no-local"))
         .flat_map(|row| row[2].split('`').skip(1).step_by(2))
         .collect();
@@ -192,8 +265,14 @@ fn each_setting_with_an_effect_changes_what_a_program_sees() {
         assert!(!cases.is_empty(), "{name} has no test");
         for (setting, others, effect) in cases {
             let (seen, warnings) = run(&format!("{setting} {others}"));
-            assert!(seen.contains(effect) && !warnings.contains("ignored"), "{setting}: {seen} {warnings}");
-            assert!(!run(others).0.contains(effect), "{setting} is not needed for {effect}");
+            assert!(
+                seen.contains(effect) && !warnings.contains("ignored"),
+                "{setting}: {seen} {warnings}"
+            );
+            assert!(
+                !run(others).0.contains(effect),
+                "{setting} is not needed for {effect}"
+            );
         }
     }
 }
@@ -210,7 +289,9 @@ fn each_setting_without_an_effect_warns_once_and_again_after_loading() {
                     h.declare_queue(
                         A,
                         &own,
-                        Some(durable(&settings(&format!("x-queue-type={kind} {setting}")))),
+                        Some(durable(&settings(&format!(
+                            "x-queue-type={kind} {setting}"
+                        )))),
                     )
                     .ok();
                 } else {
@@ -219,9 +300,12 @@ fn each_setting_without_an_effect_warns_once_and_again_after_loading() {
             }
         }
         for _ in 0..2 {
-            let [warning] = h.warnings() else { panic!("{name}: {:?}", h.warnings()) };
+            let [warning] = h.warnings() else {
+                panic!("{name}: {:?}", h.warnings())
+            };
             assert!(
-                warning.starts_with(&format!("ignored '{name}' of")) && !warning.contains("not know"),
+                warning.starts_with(&format!("ignored '{name}' of"))
+                    && !warning.contains("not know"),
                 "{warning}"
             );
             h.flush();
@@ -239,8 +323,16 @@ fn a_setting_that_is_unknown_or_cannot_work_here_warns() {
         ("consumer:x-cancel-on-ha-failover=true", "", "does not know"),
         ("ha-other=1", "", "does not know"),
         ("x-overflow=reject-publish-dlx", QUORUM, "drop-head"),
-        ("x-dead-letter-strategy=at-least-once", "x-queue-type=quorum x-dead-letter-exchange=x", "needs"),
-        ("dead-letter-strategy=at-least-once", "x-queue-type=quorum x-overflow=reject-publish", "needs"),
+        (
+            "x-dead-letter-strategy=at-least-once",
+            "x-queue-type=quorum x-dead-letter-exchange=x",
+            "needs",
+        ),
+        (
+            "dead-letter-strategy=at-least-once",
+            "x-queue-type=quorum x-overflow=reject-publish",
+            "needs",
+        ),
         ("dead-letter-routing-key=k", "", "needs"),
         ("x-delivery-limit=many", QUORUM, "integer"),
         ("x-consumer-timeout=-1", "", "integer"),
@@ -250,14 +342,19 @@ fn a_setting_that_is_unknown_or_cannot_work_here_warns() {
         ("exchange:hash-header=id", "kind:x-random=", "needs"),
         ("exchange:x-recent-history-length=1", "", "needs"),
         ("binding:arguments=1", "", "`headers`"),
-        ("consumer:x-priority=1", "x-single-active-consumer=true", "oldest"),
+        (
+            "consumer:x-priority=1",
+            "x-single-active-consumer=true",
+            "oldest",
+        ),
         ("consumer:x-stream-filter=1", STREAM, "string"),
         ("consumer:x-stream-match-unfiltered=yes", STREAM, "boolean"),
         ("flag:exclusive=true", QUORUM, "classic"),
     ] {
         let (_, warning) = run(&format!("{setting} {others}"));
         assert!(
-            warning.starts_with(&format!("ignored '{}' of", name_of(setting))) && warning.contains(why),
+            warning.starts_with(&format!("ignored '{}' of", name_of(setting)))
+                && warning.contains(why),
             "{setting}: {warning}"
         );
     }
@@ -268,12 +365,26 @@ fn a_setting_that_comes_too_late_warns() {
     let mut h = Harness::new();
     h.declare("work", &settings("x-queue-type=stream x-max-age=1h"));
     crate::streams::answer(&mut h, "create work", Ok(false));
-    h.put_policy("/", "p", policy(0, "max-length-bytes=5")).unwrap();
+    h.put_policy("/", "p", policy(0, "max-length-bytes=5"))
+        .unwrap();
     h.declare("q", &[]);
     h.declare("q", &settings("x-queue-type=classic x-consumer-timeout=5"));
-    h.put_policy("/", "x", Policy::new("", "exchanges", 0, table(&settings("expires=5"))).unwrap()).unwrap();
+    h.put_policy(
+        "/",
+        "x",
+        Policy::new("", "exchanges", 0, table(&settings("expires=5"))).unwrap(),
+    )
+    .unwrap();
     let names = Vec::from_iter(h.warnings().iter().filter_map(|it| it.split('\'').nth(1)));
-    assert_eq!(names, ["x-max-age", "max-length-bytes", "x-consumer-timeout", "expires"]);
+    assert_eq!(
+        names,
+        [
+            "x-max-age",
+            "max-length-bytes",
+            "x-consumer-timeout",
+            "expires"
+        ]
+    );
 }
 
 #[test]
@@ -281,31 +392,45 @@ fn a_flood_of_unknown_arguments_is_cut_off_and_hides_no_other_warning() {
     let mut h = Harness::new();
     (0..300).for_each(|n| h.declare(&format!("q{n}"), &[(&format!("x-\x1b{n}"), int(1))]));
     h.declare("q", &settings("x-queue-mode=lazy"));
-    let [first, .., cut, last] = h.warnings() else { panic!() };
-    assert!(!first.contains('\x1b') && cut.contains("more than 100") && last.contains("x-queue-mode"));
+    let [first, .., cut, last] = h.warnings() else {
+        panic!()
+    };
+    assert!(
+        !first.contains('\x1b') && cut.contains("more than 100") && last.contains("x-queue-mode")
+    );
     assert_eq!(h.warnings().len(), 102);
 }
 
 #[test]
 fn each_policy_key_applies_to_the_queue_types_that_rabbitmq_has_answered() {
     let answers = include_str!("../../../../../tests/clients/rabbitmq/answers.txt");
-    let lines = answers.lines().skip_while(|line| !line.ends_with("that take each policy key")).skip(1);
+    let lines = answers
+        .lines()
+        .skip_while(|line| !line.ends_with("that take each policy key"))
+        .skip(1);
     let lines = Vec::from_iter(lines.map_while(|line| line.split_once(": 201 ")));
     assert!(lines.len() > 20);
     for (key, expected) in lines {
         let values = [int(5), text("7D"), text("drop-head"), text("at-most-once")];
-        let high =
-            values.into_iter().find_map(|it| Policy::new("", "all", 1, table(&[(key, it)])).ok()).unwrap();
-        let policies = [(Name::from("takes"), high), ("skips".into(), policy(0, "max-length-bytes=9"))];
+        let high = values
+            .into_iter()
+            .find_map(|it| Policy::new("", "all", 1, table(&[(key, it)])).ok())
+            .unwrap();
+        let policies = [
+            (Name::from("takes"), high),
+            ("skips".into(), policy(0, "max-length-bytes=9")),
+        ];
         let chosen = [Target::Classic, Target::Quorum, Target::Stream].map(|target| {
             let (name, _) =
-                Policy::choose(policies.iter().map(|(name, it)| (name, it)), target, "work").unwrap();
+                Policy::choose(policies.iter().map(|(name, it)| (name, it)), target, "work")
+                    .unwrap();
             format!("{target:?} {name}").to_lowercase()
         });
         assert_eq!(chosen.join(", "), expected, "{key}");
     }
     let (seen, warning) = run("max-length=2 max-age=7D");
     assert!(
-        seen.contains("ready(a b c)") && warning.ends_with("a classic queue does not support 'max-age'.")
+        seen.contains("ready(a b c)")
+            && warning.ends_with("a classic queue does not support 'max-age'.")
     );
 }

@@ -16,7 +16,11 @@ pub fn requests(h: &mut Harness) -> (String, Vec<u64>) {
             TopicRequest::Delete { id, topic } => (format!("delete {topic}"), id),
             TopicRequest::Append { id, topic, .. } => (format!("append {topic}"), id),
             TopicRequest::List { id } => ("list".into(), id),
-            TopicRequest::Open { reader, topic, from } => (format!("open {topic} {from:?}"), reader.0),
+            TopicRequest::Open {
+                reader,
+                topic,
+                from,
+            } => (format!("open {topic} {from:?}"), reader.0),
             TopicRequest::Credit { reader, records } => (format!("credit {records}"), reader.0),
             TopicRequest::Close(reader) => ("close".into(), reader.0),
         })
@@ -27,7 +31,8 @@ pub fn requests(h: &mut Harness) -> (String, Vec<u64>) {
 pub fn answer(h: &mut Harness, expected: &str, result: Result<bool, String>) {
     let (lines, ids) = requests(h);
     assert_eq!(lines, expected);
-    ids.into_iter().for_each(|id| h.topic_done(id, result.clone()));
+    ids.into_iter()
+        .for_each(|id| h.topic_done(id, result.clone()));
 }
 
 #[test]
@@ -55,7 +60,10 @@ fn a_stream_whose_topic_cannot_be_made_fails_its_session() {
     h.declare("s", &stream());
     h.barrier(A, false);
     answer(&mut h, "create s", Err("no broker".into()));
-    assert!(h.seen().starts_with("failed(cannot create the topic of queue 's' in vhost '/': no broker)"));
+    assert!(
+        h.seen()
+            .starts_with("failed(cannot create the topic of queue 's' in vhost '/': no broker)")
+    );
     assert!(h.queue("/", "s").is_none());
 }
 
@@ -79,7 +87,10 @@ fn any_topic_is_a_stream_unless_a_queue_has_its_name() {
     assert_eq!(h.seen(), "");
     h.set_topics(vec![("t".into(), 3)]);
     answer(&mut h, "list", Ok(false));
-    assert_eq!((h.seen(), h.declare_queue(A, "t", None).unwrap().ready), ("barrier".into(), 3));
+    assert_eq!(
+        (h.seen(), h.declare_queue(A, "t", None).unwrap().ready),
+        ("barrier".into(), 3)
+    );
     h.declare("t", &[]);
     assert_eq!((h.counts("t").0, h.find_topic(A, "t")), (0, false));
     for _ in 0..2 {
@@ -101,7 +112,8 @@ fn a_confirm_waits_for_the_streams_and_the_journal() {
         }
         h.flush();
         h.restart();
-        h.publish(A, message("amq.fanout", "", "a"), Some(1)).unwrap();
+        h.publish(A, message("amq.fanout", "", "a"), Some(1))
+            .unwrap();
         assert_eq!(h.seen(), "");
         answer(&mut h, "create t, append t", result);
         assert_eq!((h.seen(), h.transient_bytes()), (expected.into(), 0));
@@ -134,14 +146,31 @@ fn acks_give_a_streams_consumer_credit() {
     h.set_topics(vec![("t".into(), 9)]);
     let refusals = [
         h.consume(A, "t", prefetch(0)).err(),
-        h.consume(A, "t", ConsumerSpec { prefetch: 1, ..no_ack() }).err(),
+        h.consume(
+            A,
+            "t",
+            ConsumerSpec {
+                prefetch: 1,
+                ..no_ack()
+            },
+        )
+        .err(),
         h.get(A, "t", true).err(),
         h.purge(A, "t").err(),
     ];
     let (precondition, unsupported) = (ErrorKind::PreconditionFailed, ErrorKind::NotImplemented);
-    assert_eq!(refusals.map(|it| it.unwrap().kind), [precondition, unsupported, unsupported, unsupported]);
-    let consumer =
-        h.subscribe(A, "t", ConsumerSpec { arguments: table(&[("x-stream-offset", int(7))]), ..prefetch(2) });
+    assert_eq!(
+        refusals.map(|it| it.unwrap().kind),
+        [precondition, unsupported, unsupported, unsupported]
+    );
+    let consumer = h.subscribe(
+        A,
+        "t",
+        ConsumerSpec {
+            arguments: table(&[("x-stream-offset", int(7))]),
+            ..prefetch(2)
+        },
+    );
     let (lines, ids) = requests(&mut h);
     assert_eq!(lines, "open t Offset(7), credit 2");
     (7..9).for_each(|offset| h.topic_record(ReaderId(ids[0]), 0, offset, message("", "", "r")));
@@ -152,7 +181,10 @@ fn acks_give_a_streams_consumer_credit() {
     );
     h.end(A, &held[..1], Outcome::Ack);
     h.cancel(consumer);
-    assert_eq!((requests(&mut h).0, h.uncommitted_bytes()), ("credit 1, close".into(), 0));
+    assert_eq!(
+        (requests(&mut h).0, h.uncommitted_bytes()),
+        ("credit 1, close".into(), 0)
+    );
 }
 
 #[test]
@@ -160,7 +192,11 @@ fn a_queue_takes_each_record_of_its_topic_once_and_no_more_than_it_has_room_for(
     let mut h = Harness::new();
     h.declare(
         "q",
-        &[("x-kafka-topic", text("t")), ("x-max-length", int(3)), ("x-overflow", text("reject-publish"))],
+        &[
+            ("x-kafka-topic", text("t")),
+            ("x-max-length", int(3)),
+            ("x-overflow", text("reject-publish")),
+        ],
     );
     let (lines, ids) = requests(&mut h);
     assert_eq!(lines, "open t First, credit 3");
@@ -179,7 +215,10 @@ fn a_queue_takes_each_record_of_its_topic_once_and_no_more_than_it_has_room_for(
     h.delete_queue(A, "q", false, false).unwrap();
     h.flush();
     h.log.compact();
-    assert_eq!((requests(&mut h).0, h.log.records.len()), ("close".into(), Harness::new().log.records.len()));
+    assert_eq!(
+        (requests(&mut h).0, h.log.records.len()),
+        ("close".into(), Harness::new().log.records.len())
+    );
 }
 
 #[test]
@@ -194,7 +233,12 @@ fn positions_hold_in_one_topic_and_those_of_version_1_in_the_first_that_is_found
     let reader = restart(&mut h);
     (0..2).for_each(|partition| h.topic_record(reader, partition, 4, message("", "", "a")));
     h.flush();
-    for record in h.log.records.values_mut().filter(|record| record.key[0] == 8) {
+    for record in h
+        .log
+        .records
+        .values_mut()
+        .filter(|record| record.key[0] == 8)
+    {
         record.value = Some([&[1][..], &5i64.to_be_bytes()].concat().into());
     }
     let reader = restart(&mut h);

@@ -9,16 +9,20 @@ use crate::request::response::{Reply, Response, bad_request, not_found};
 
 pub fn put(call: &mut Call, kind: AddressKind, name: &str) -> Reply {
     allow(call)?;
-    let address = Address { kind, name: name.into() };
+    let address = Address {
+        kind,
+        name: name.into(),
+    };
     // A client could not name it: it would mean several destinations, or one of the server's.
     let is_plain = !name.contains(',') && name == name.trim_ascii() && !address.is_pattern();
     if !is_plain || address.is_advisory() || kind.is_queue() && name.starts_with("amq.") {
         return Err(bad_request(format!("Invalid destination name: '{name}'")));
     }
     let is_new = match kind {
-        AddressKind::Queue => {
-            !call.queues.queue(call.queues.jms_vhost(), name).is_some_and(|queue| queue.is_declared)
-        }
+        AddressKind::Queue => !call
+            .queues
+            .queue(call.queues.jms_vhost(), name)
+            .is_some_and(|queue| queue.is_declared),
         _ => !is_listed(call, name),
     };
     call.queues.open_destination(&address)?;

@@ -25,5 +25,8 @@ fn allow(call: &Call) -> Reply<()> {
 /// The selector among the arguments of a subscription or a consumer, as its client has written it.
 fn selector_in(arguments: &Table) -> Option<&str> {
     let text = arguments.get(SELECTOR)?.as_str()?;
-    Some(text.strip_prefix(tabmq_selector::CONVERTING).unwrap_or(text))
+    Some(
+        text.strip_prefix(tabmq_selector::CONVERTING)
+            .unwrap_or(text),
+    )
 }

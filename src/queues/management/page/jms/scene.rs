@@ -29,14 +29,18 @@ pub fn jms_scene(queues: &Queues, messages: usize) -> Json {
     let (topics, links) = topics_and_links(queues);
     let linked = SortedSet::from_iter(links.iter().map(|(_, queue)| queue.clone()));
     let is_shown = |queue: &QueueView| {
-        queue.is_declared && (Address::of_queue(queue.name).is_some() || linked.contains(queue.name))
+        queue.is_declared
+            && (Address::of_queue(queue.name).is_some() || linked.contains(queue.name))
     };
     let shown = Vec::from_iter(queues.queues(vhost).filter(is_shown));
 
-    let exchanges =
-        topics.iter().map(|(name, sent)| json!({ "name": &**name, "type": "topic", "enqueued": *sent }));
+    let exchanges = topics
+        .iter()
+        .map(|(name, sent)| json!({ "name": &**name, "type": "topic", "enqueued": *sent }));
     let bindings = links.iter().map(|(topic, queue)| {
-        let selector = queues.queue(vhost, queue).and_then(|queue| selector_in(&queue.spec.arguments));
+        let selector = queues
+            .queue(vhost, queue)
+            .and_then(|queue| selector_in(&queue.spec.arguments));
         json!({
             "source": &**topic,
             "destination": &**queue,
@@ -76,17 +80,27 @@ pub fn jms_scene(queues: &Queues, messages: usize) -> Json {
 
 /// The messages that have left, by any way. Acks alone would miss `ack:auto`, and the difference alone those from the journal.
 fn dequeued(queue: &QueueView) -> u64 {
-    queue.counters.acked.max(queue.counters.published.saturating_sub(queue.ready + queue.unacked))
+    queue.counters.acked.max(
+        queue
+            .counters
+            .published
+            .saturating_sub(queue.ready + queue.unacked),
+    )
 }
 
 /// The topics with the numbers of their messages, and each pair of a topic and a queue that gets them. A pattern that fits no
 /// topic stands for itself.
 fn topics_and_links(queues: &Queues) -> (SortedMap<Name, u64>, SortedSet<(Name, Name)>) {
-    let mut topics = SortedMap::from_iter(queues.topics().map(|(name, sent)| (name.clone(), *sent)));
-    let wanted = Vec::from_iter(queues.bindings(queues.jms_vhost()).filter_map(|(exchange, binding)| {
-        let Destination::Queue(queue) = &binding.destination else { return None };
-        Some((topic_of(exchange, &binding.key)?, queue.clone()))
-    }));
+    let mut topics =
+        SortedMap::from_iter(queues.topics().map(|(name, sent)| (name.clone(), *sent)));
+    let wanted = Vec::from_iter(queues.bindings(queues.jms_vhost()).filter_map(
+        |(exchange, binding)| {
+            let Destination::Queue(queue) = &binding.destination else {
+                return None;
+            };
+            Some((topic_of(exchange, &binding.key)?, queue.clone()))
+        },
+    ));
     // The list of topics does not survive a restart, but their subscriptions do.
     for (topic, _) in wanted.iter().filter(|(topic, _)| !topic.is_pattern()) {
         topics.entry(topic.key()).or_default();
@@ -116,10 +130,16 @@ fn topic_of(exchange: &str, key: &[u8]) -> Option<Address> {
         return Some(temporary);
     }
     let key = String::from_utf8_lossy(key);
-    let start = key.strip_suffix('#').filter(|start| start.is_empty() || start.ends_with('.'));
+    let start = key
+        .strip_suffix('#')
+        .filter(|start| start.is_empty() || start.ends_with('.'));
     let name = start.map_or_else(|| key.to_string(), |start| format!("{start}>"));
-    let topic = Address { kind: AddressKind::Topic, name: name.into() };
-    (!topic.name.is_empty() && !topic.is_advisory() && *topic.exchange() == *exchange).then_some(topic)
+    let topic = Address {
+        kind: AddressKind::Topic,
+        name: name.into(),
+    };
+    (!topic.name.is_empty() && !topic.is_advisory() && *topic.exchange() == *exchange)
+        .then_some(topic)
 }
 
 fn subscription_json(arguments: &Table) -> Json {
@@ -135,17 +155,26 @@ fn subscription_json(arguments: &Table) -> Json {
 
 /// With its group, and the first of the properties that a selector could ask for.
 fn jms_message_json(queues: &Queues, view: EntryView) -> Json {
-    let Some(message) = queues.message_in_memory(view.id) else { return message_json(queues, view) };
-    let headers = message.properties.headers.iter().flat_map(|headers| &headers.0);
+    let Some(message) = queues.message_in_memory(view.id) else {
+        return message_json(queues, view);
+    };
+    let headers = message
+        .properties
+        .headers
+        .iter()
+        .flat_map(|headers| &headers.0);
     let is_own = |name: &[u8]| {
         !tabmq_queues::amqp1::is_hidden(name)
             && !name.starts_with(fields::PREFIX.as_bytes())
             && !name.starts_with(b"JMSX")
     };
-    let properties = headers.filter(|(name, _)| is_own(name)).take(PROPERTIES_MAX).map(|(name, value)| {
-        let value = String::from_iter(value.to_string().chars().take(VALUE_CHARS_MAX));
-        format!("{}={value}", String::from_utf8_lossy(name))
-    });
+    let properties = headers
+        .filter(|(name, _)| is_own(name))
+        .take(PROPERTIES_MAX)
+        .map(|(name, value)| {
+            let value = String::from_iter(value.to_string().chars().take(VALUE_CHARS_MAX));
+            format!("{}={value}", String::from_utf8_lossy(name))
+        });
     let more = json!({
         "group": fields::text(message, fields::GROUP_ID).map(|name| text_json(name)),
         "properties": Json::from_iter(properties),

@@ -18,7 +18,11 @@ pub fn list(call: &mut Call) -> Reply<Transfer> {
         call.queues.barrier(call.session, false);
         return Ok(Transfer::Browse(list));
     }
-    let browser = SubscriberSpec { is_browser: true, no_ack: true, ..SubscriberSpec::default() };
+    let browser = SubscriberSpec {
+        is_browser: true,
+        no_ack: true,
+        ..SubscriberSpec::default()
+    };
     call.queues.subscribe(call.session, SCHEDULER, &browser)?;
     call.queues.add_credit(call.session, wanted.into());
     Ok(Transfer::Subscribed { list, wanted })

@@ -20,14 +20,21 @@ pub(super) fn new(number: Number, exchange: &str, key: &str, padding: usize) -> 
 }
 
 pub(super) fn address(exchange: &str, key: &str) -> String {
-    if exchange.is_empty() { format!("/queues/{key}") } else { format!("/exchanges/{exchange}/{key}") }
+    if exchange.is_empty() {
+        format!("/queues/{key}")
+    } else {
+        format!("/exchanges/{exchange}/{key}")
+    }
 }
 
 /// The payload of a transfer. A transient message has no header.
 pub(super) fn payload(number: Number, message: &Message) -> Vec<u8> {
     let mut payload = Vec::new();
     if message.properties.is_persistent() {
-        let priority = message.properties.priority.map_or(Value::Null, Value::Ubyte);
+        let priority = message
+            .properties
+            .priority
+            .map_or(Value::Null, Value::Ubyte);
         Value::composite(code::HEADER, vec![Value::Bool(true), priority]).write(&mut payload);
     }
     payload.extend(bare(number, message).unwrap_or_default());
@@ -39,7 +46,10 @@ pub(super) fn bare(number: Number, message: &Message) -> Option<Vec<u8>> {
     message.properties.app_id.as_ref()?;
     let mut properties = Fields::new(code::PROPERTIES);
     let key = String::from_utf8_lossy(&message.routing_key);
-    properties.set(property::TO, Value::string(address(&message.exchange, &key)));
+    properties.set(
+        property::TO,
+        Value::string(address(&message.exchange, &key)),
+    );
     properties.set(property::GROUP_ID, Value::string(GROUP));
     let data = |part| Value::described(code::DATA, Value::Binary(message.body.slice(part)));
     let middle = message.body.len() / 2;
@@ -52,7 +62,10 @@ pub(super) fn bare(number: Number, message: &Message) -> Option<Vec<u8>> {
         ),
         data(0..middle),
         data(middle..message.body.len()),
-        Value::described(code::FOOTER, Value::Map(vec![(Value::symbol("x-sum"), Value::Ulong(7))])),
+        Value::described(
+            code::FOOTER,
+            Value::Map(vec![(Value::symbol("x-sum"), Value::Ulong(7))]),
+        ),
     ] {
         section.write(&mut bytes);
     }
@@ -62,7 +75,11 @@ pub(super) fn bare(number: Number, message: &Message) -> Option<Vec<u8>> {
 /// A received message, and whether it is redelivered.
 pub(super) fn read(sections: &Sections) -> (Message, bool) {
     let text = |value: Option<&Value>| value.and_then(Value::as_text).cloned();
-    let entries = sections.annotations.entries().iter().chain(sections.application_properties.entries());
+    let entries = sections
+        .annotations
+        .entries()
+        .iter()
+        .chain(sections.application_properties.entries());
     let headers = entries.filter_map(|(name, value)| {
         let value = match value {
             Value::Int(number) => Header::I32(*number),
@@ -75,14 +92,30 @@ pub(super) fn read(sections: &Sections) -> (Message, bool) {
     let is = |index| *sections.header.get(index) == Value::Bool(true);
     let properties = Properties {
         headers: Some(headers.collect()),
-        delivery_mode: if is(header::DURABLE) { Some(2) } else { app_id.is_none().then_some(1) },
-        priority: sections.header.get(header::PRIORITY).as_integer().map(|priority| priority as u8),
+        delivery_mode: if is(header::DURABLE) {
+            Some(2)
+        } else {
+            app_id.is_none().then_some(1)
+        },
+        priority: sections
+            .header
+            .get(header::PRIORITY)
+            .as_integer()
+            .map(|priority| priority as u8),
         app_id,
         ..Properties::default()
     };
-    let parts = sections.parts.iter().map(|part| &sections.payload[part.content.clone()]);
+    let parts = sections
+        .parts
+        .iter()
+        .map(|part| &sections.payload[part.content.clone()]);
     let message = Message {
-        exchange: sections.annotations.get("x-exchange").and_then(Value::as_str).unwrap_or("?").into(),
+        exchange: sections
+            .annotations
+            .get("x-exchange")
+            .and_then(Value::as_str)
+            .unwrap_or("?")
+            .into(),
         routing_key: text(sections.annotations.get("x-routing-key")).unwrap_or_default(),
         properties,
         body: Bytes::from(Vec::from_iter(parts).concat()),

@@ -30,7 +30,12 @@ trait Role {
     /// True if it needs a connection.
     fn is_active(&self, phase: Phase) -> bool;
     /// Takes a message, or a frame about its link. False if a server that runs on must not send that.
-    fn hear(&mut self, connection: &mut Connection, incoming: &Incoming, context: &mut Context<'_>) -> bool;
+    fn hear(
+        &mut self,
+        connection: &mut Connection,
+        incoming: &Incoming,
+        context: &mut Context<'_>,
+    ) -> bool;
     /// Returns the ms until the next time.
     fn act(&mut self, connection: &mut Connection, context: &mut Context<'_>) -> u64;
     /// The connection is gone.
@@ -63,15 +68,27 @@ pub(super) struct Workload {
 impl Workload {
     pub(super) fn new(plan: &Plan) -> Self {
         let mut roles: Vec<Box<dyn Role>> = Vec::new();
-        for large_bodies in [plan.large_bodies, 0].into_iter().filter(|_| plan.has_amqp1()) {
+        for large_bodies in [plan.large_bodies, 0]
+            .into_iter()
+            .filter(|_| plan.has_amqp1())
+        {
             roles.push(Box::new(Sender::new(plan.body_bytes, large_bodies)));
         }
         for queue in plan.layout.find(|queue| queue.has_receiver) {
             roles.push(Box::new(Receiver::new(queue)));
         }
-        let clients = roles.into_iter().map(|role| Client { role, connection: None, acts_at: Instant(0) });
+        let clients = roles.into_iter().map(|role| Client {
+            role,
+            connection: None,
+            acts_at: Instant(0),
+        });
         let rng = Rng::new(plan.seed() ^ 0x0a10_11f0);
-        Self { clients: clients.collect(), rng, phase: Phase::Rest, next_channel: FIRST_CHANNEL }
+        Self {
+            clients: clients.collect(),
+            rng,
+            phase: Phase::Rest,
+            next_channel: FIRST_CHANNEL,
+        }
     }
 
     /// Begins a phase. Before `Rest` all clients close their sockets.
@@ -89,21 +106,48 @@ impl Workload {
 
     /// When `act` is due.
     pub(super) fn next_at(&self) -> Option<Instant> {
-        self.clients.iter().filter(|it| it.role.is_active(self.phase)).map(|it| it.acts_at).min()
+        self.clients
+            .iter()
+            .filter(|it| it.role.is_active(self.phase))
+            .map(|it| it.acts_at)
+            .min()
     }
 
     pub(super) fn act(&mut self, host: &mut Host, judge: &mut Judge) {
-        let Self { clients, rng, phase, next_channel } = self;
+        let Self {
+            clients,
+            rng,
+            phase,
+            next_channel,
+        } = self;
         let (now, is_working) = (judge.ledger.now, *phase == Phase::Work);
-        for client in clients.iter_mut().filter(|it| it.acts_at <= now && it.role.is_active(*phase)) {
+        for client in clients
+            .iter_mut()
+            .filter(|it| it.acts_at <= now && it.role.is_active(*phase))
+        {
             let connection = client.connection.get_or_insert_with(|| {
-                let window = if is_working { pick(rng, &[1, 2, 20, WIDE_WINDOW]) } else { WIDE_WINDOW };
+                let window = if is_working {
+                    pick(rng, &[1, 2, 20, WIDE_WINDOW])
+                } else {
+                    WIDE_WINDOW
+                };
                 let client = Amqp1Client::new(pick(rng, &[512, 4096, 131_072]), window);
-                Connection { socket: host.connect(now), server: host.newest(), client, is_open: false }
+                Connection {
+                    socket: host.connect(now),
+                    server: host.newest(),
+                    client,
+                    is_open: false,
+                }
             });
             let mut pause_ms = 20;
             if connection.is_open {
-                let context = &mut Context { host, judge, rng, phase: *phase, next_channel };
+                let context = &mut Context {
+                    host,
+                    judge,
+                    rng,
+                    phase: *phase,
+                    next_channel,
+                };
                 pause_ms = client.role.act(connection, context);
                 connection.client.heartbeat();
             }
@@ -123,10 +167,24 @@ impl Workload {
         host: &mut Host,
         judge: &mut Judge,
     ) {
-        let Self { clients, rng, phase, next_channel } = self;
-        let is_own = |client: &&mut Client| client.connection.as_ref().is_some_and(|it| it.socket == socket);
-        let Some(client) = clients.iter_mut().find(is_own) else { return };
-        let Some(connection) = &mut client.connection else { return };
+        let Self {
+            clients,
+            rng,
+            phase,
+            next_channel,
+        } = self;
+        let is_own = |client: &&mut Client| {
+            client
+                .connection
+                .as_ref()
+                .is_some_and(|it| it.socket == socket)
+        };
+        let Some(client) = clients.iter_mut().find(is_own) else {
+            return;
+        };
+        let Some(connection) = &mut client.connection else {
+            return;
+        };
         let Some(bytes) = bytes else {
             if connection.is_open {
                 judge.closed(connection.server, &"closing a socket of AMQP 1.0");
@@ -136,7 +194,13 @@ impl Workload {
         };
         connection.client.receive(bytes);
         while let Some(incoming) = connection.client.pop() {
-            let context = &mut Context { host, judge, rng, phase: *phase, next_channel };
+            let context = &mut Context {
+                host,
+                judge,
+                rng,
+                phase: *phase,
+                next_channel,
+            };
             match &incoming {
                 Incoming::Frame(fields) if !connection.is_open => {
                     connection.is_open = fields.code == code::BEGIN
@@ -153,7 +217,10 @@ impl Workload {
 
     /// What a client still waits for in this phase.
     pub(super) fn waits_for(&self) -> Option<String> {
-        self.clients.iter().find_map(|client| client.role.waits_for(self.phase)).map(str::to_owned)
+        self.clients
+            .iter()
+            .find_map(|client| client.role.waits_for(self.phase))
+            .map(str::to_owned)
     }
 }
 

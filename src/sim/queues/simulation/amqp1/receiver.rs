@@ -32,17 +32,34 @@ pub(super) struct Receiver {
 
 impl Receiver {
     pub(super) fn new(queue: usize) -> Self {
-        Self { queue, ..Self::default() }
+        Self {
+            queue,
+            ..Self::default()
+        }
     }
 
     fn attach(&mut self, connection: &mut Connection, context: &mut Context<'_>) {
-        let Context { rng, judge, host, phase, next_channel } = context;
+        let Context {
+            rng,
+            judge,
+            host,
+            phase,
+            next_channel,
+        } = context;
         let queue = &judge.ledger.layout.queues[self.queue];
         let no_ack = *phase == Phase::Work && queue.allows_no_ack && one_in(rng, 2);
-        let offset =
-            if one_in(rng, 4) { Value::string("first") } else { Value::Ulong(judge.stream_end() as u64) };
-        let filter = (queue.kind == Kind::Stream).then_some(("rabbitmq:stream-offset-spec", offset));
-        connection.client.attach_receiver(&message::address("", &queue.name), no_ack, filter.as_slice());
+        let offset = if one_in(rng, 4) {
+            Value::string("first")
+        } else {
+            Value::Ulong(judge.stream_end() as u64)
+        };
+        let filter =
+            (queue.kind == Kind::Stream).then_some(("rabbitmq:stream-offset-spec", offset));
+        connection.client.attach_receiver(
+            &message::address("", &queue.name),
+            no_ack,
+            filter.as_slice(),
+        );
         **next_channel += 1;
         self.reader = Some(Reader {
             channel: **next_channel,
@@ -68,17 +85,33 @@ impl Receiver {
             && let Some(bare) = message::bare(number, &published.message)
         {
             judge.reach("AMQP 1.0: delivered byte for byte");
-            judge.note(content_intact::bare(number, &bare, &payload[sections.bare..]));
+            judge.note(content_intact::bare(
+                number,
+                &bare,
+                &payload[sections.bare..],
+            ));
         }
     }
 
     fn flow(&mut self, flow: &Fields, judge: &mut Judge) {
         let Some(reader) = &self.reader else { return };
         let (Ok(Some(count)), Ok(is_drain)) = (flow.number(5), flow.flag(8)) else {
-            return judge.handled(reader, &self.removed[..self.echoed.take().unwrap_or(0)], false);
+            return judge.handled(
+                reader,
+                &self.removed[..self.echoed.take().unwrap_or(0)],
+                false,
+            );
         };
-        if self.awaited.take_if(|awaited| *awaited == is_drain).is_some() {
-            judge.reach(if is_drain { "AMQP 1.0: drained" } else { "AMQP 1.0: credit echoed" });
+        if self
+            .awaited
+            .take_if(|awaited| *awaited == is_drain)
+            .is_some()
+        {
+            judge.reach(if is_drain {
+                "AMQP 1.0: drained"
+            } else {
+                "AMQP 1.0: credit echoed"
+            });
             judge.note(self.credit.answered(reader, count, is_drain));
         } else {
             // It answers a drain that a later flow has replaced.
@@ -87,11 +120,17 @@ impl Receiver {
     }
 
     fn set_credit(&mut self, connection: &mut Connection, context: &mut Context<'_>) {
-        let Context { rng, phase, judge, .. } = context;
+        let Context {
+            rng, phase, judge, ..
+        } = context;
         let (credit, drain, echo) = match (*phase, self.awaited) {
             (Phase::Work, None) => {
                 let drain = one_in(rng, 3);
-                (pick(rng, &[0, 0, 1, 2, 5, 50]), drain, !drain && one_in(rng, 2))
+                (
+                    pick(rng, &[0, 0, 1, 2, 5, 50]),
+                    drain,
+                    !drain && one_in(rng, 2),
+                )
             }
             (Phase::Work, Some(true)) if one_in(rng, 3) => (rng.below(4) as u32, false, true),
             (Phase::Drain, None) => (50, false, false),
@@ -105,12 +144,22 @@ impl Receiver {
         }
         self.credit.set(credit);
         self.awaited = (drain || echo).then_some(drain);
-        connection.client.flow(Some((self.credit.count, credit)), drain, echo);
+        connection
+            .client
+            .flow(Some((self.credit.count, credit)), drain, echo);
     }
 
     fn settle(&mut self, connection: &mut Connection, context: &mut Context<'_>) {
-        let Context { rng, judge, phase, .. } = context;
-        let Some(reader) = self.reader.as_mut().filter(|reader| !reader.held.is_empty()) else { return };
+        let Context {
+            rng, judge, phase, ..
+        } = context;
+        let Some(reader) = self
+            .reader
+            .as_mut()
+            .filter(|reader| !reader.held.is_empty())
+        else {
+            return;
+        };
         let ids = Vec::from_iter(reader.held.keys().copied());
         let (first, last) = match (*phase, pick(rng, &ids)) {
             (Phase::Drain, _) => (ids[0], ids[ids.len() - 1]),
@@ -122,7 +171,8 @@ impl Receiver {
         connection.client.settle(first as u32, last as u32, state);
         for (_, number) in Vec::from_iter(reader.held.extract_if(first..=last, |_, _| true)) {
             judge.settle(reader, number, outcome);
-            self.removed.extend((outcome != Outcome::Requeue).then_some((number, outcome)));
+            self.removed
+                .extend((outcome != Outcome::Requeue).then_some((number, outcome)));
         }
         if self.echoed.is_none() && one_in(rng, 2) {
             self.echoed = Some(self.removed.len());
@@ -140,8 +190,16 @@ fn draw_outcome(rng: &mut Rng, only_accepts: bool) -> (Value, Outcome) {
         2 | 3 => {
             let (has_failed, is_undeliverable) = (one_in(rng, 2), one_in(rng, 3));
             let annotations = Value::Map(vec![(Value::symbol("x-opt-why"), Value::string("busy"))]);
-            let fields = vec![Value::Bool(has_failed), Value::Bool(is_undeliverable), annotations];
-            let outcome = if is_undeliverable { Outcome::Reject } else { Outcome::Requeue };
+            let fields = vec![
+                Value::Bool(has_failed),
+                Value::Bool(is_undeliverable),
+                annotations,
+            ];
+            let outcome = if is_undeliverable {
+                Outcome::Reject
+            } else {
+                Outcome::Requeue
+            };
             (Value::composite(code::MODIFIED, fields), outcome)
         }
         _ => plain(code::ACCEPTED, Outcome::Ack),
@@ -153,7 +211,12 @@ impl Role for Receiver {
         matches!(phase, Phase::Work | Phase::Recover | Phase::Drain)
     }
 
-    fn hear(&mut self, connection: &mut Connection, incoming: &Incoming, context: &mut Context<'_>) -> bool {
+    fn hear(
+        &mut self,
+        connection: &mut Connection,
+        incoming: &Incoming,
+        context: &mut Context<'_>,
+    ) -> bool {
         let Context { judge, rng, .. } = context;
         match (incoming, &self.reader) {
             (Incoming::Message(id, payload), _) => {
@@ -163,7 +226,9 @@ impl Role for Receiver {
                 }
             }
             (Incoming::Frame(fields), _) if fields.code == code::FLOW => self.flow(fields, judge),
-            (Incoming::Frame(fields), Some(reader)) if fields.code == code::DETACH && reader.is_closing => {
+            (Incoming::Frame(fields), Some(reader))
+                if fields.code == code::DETACH && reader.is_closing =>
+            {
                 // Without an error, it says that the link's outcomes are committed.
                 if *fields.get(2) == Value::Null
                     && judge.ledger.layout.queues[self.queue].kind != Kind::Stream
@@ -203,14 +268,18 @@ impl Role for Receiver {
         if let Some(mut reader) = std::mem::replace(self, Self::new(self.queue)).reader {
             judge.release(&mut reader);
             if reader.no_ack {
-                judge.ledger.spilled_at.insert(self.queue, judge.ledger.now + SILENCE_MAX);
+                judge
+                    .ledger
+                    .spilled_at
+                    .insert(self.queue, judge.ledger.now + SILENCE_MAX);
             }
         }
     }
 
     fn waits_for(&self, phase: Phase) -> Option<&'static str> {
         let reader = self.reader.as_ref();
-        if self.awaited.is_some() || self.echoed.is_some() || reader.is_some_and(|it| it.is_closing) {
+        if self.awaited.is_some() || self.echoed.is_some() || reader.is_some_and(|it| it.is_closing)
+        {
             return Some("a receiver waits for a flow or a detach");
         }
         (phase == Phase::Drain && reader.is_none_or(|it| !it.held.is_empty()))

@@ -42,23 +42,48 @@ impl Target {
         let layout = &judge.ledger.layout;
         let (exchange, queues) = match one_in(rng, 3) {
             true => (FANOUT, layout.find(|queue| queue.is_in_fanout)),
-            false => ("", vec![pick(rng, &layout.find(|it| it.is_target() && it.kind != Kind::Transient))]),
+            false => (
+                "",
+                vec![pick(
+                    rng,
+                    &layout.find(|it| it.is_target() && it.kind != Kind::Transient),
+                )],
+            ),
         };
-        Self { exchange, key: layout.queues[queues[0]].name.clone(), queues }
+        Self {
+            exchange,
+            key: layout.queues[queues[0]].name.clone(),
+            queues,
+        }
     }
 }
 
 impl Sender {
     pub(super) fn new(body_bytes: u64, large_bodies: u64) -> Self {
-        Self { body_bytes, large_bodies, delivery_count: FIRST_COUNT, ..Self::default() }
+        Self {
+            body_bytes,
+            large_bodies,
+            delivery_count: FIRST_COUNT,
+            ..Self::default()
+        }
     }
 
     fn publish(&mut self, channel: u64, connection: &mut Connection, context: &mut Context<'_>) {
-        let Target { exchange, key, queues } = self.target.clone().unwrap_or_else(|| Target::draw(context));
-        let Context { rng, judge, phase, .. } = context;
+        let Target {
+            exchange,
+            key,
+            queues,
+        } = self.target.clone().unwrap_or_else(|| Target::draw(context));
+        let Context {
+            rng, judge, phase, ..
+        } = context;
         let is_large = self.large_bodies > 0 && one_in(rng, 15);
         self.large_bodies -= u64::from(is_large);
-        let padding = if is_large { 600_000 } else { pick(rng, &[0, 10, 600, self.body_bytes]) };
+        let padding = if is_large {
+            600_000
+        } else {
+            pick(rng, &[0, 10, 600, self.body_bytes])
+        };
         let number = judge.ledger.next_number();
         let mut message = message::new(number, exchange, &key, padding as usize);
         match rng.below(6) {
@@ -66,10 +91,15 @@ impl Sender {
             1..3 => message.properties.priority = Some(pick(rng, &[0, 1, 7])),
             _ => {}
         }
-        let [is_settled, is_aborted] = [8, 20].map(|times| *phase == Phase::Work && one_in(rng, times));
-        let id = connection.client.transfer(&message::payload(number, &message), is_settled, is_aborted);
+        let [is_settled, is_aborted] =
+            [8, 20].map(|times| *phase == Phase::Work && one_in(rng, times));
+        let id =
+            connection
+                .client
+                .transfer(&message::payload(number, &message), is_settled, is_aborted);
         (self.delivery_count, self.credit) = (self.delivery_count.wrapping_add(1), self.credit - 1);
-        self.unsettled.extend((!is_settled && !is_aborted).then_some((id, number)));
+        self.unsettled
+            .extend((!is_settled && !is_aborted).then_some((id, number)));
         judge.publish(Published {
             message,
             queues,
@@ -78,7 +108,11 @@ impl Sender {
             at: judge.ledger.now,
             delay_ms: 0,
             transaction: None,
-            fate: if is_aborted { Fate::Uncommitted } else { Fate::Unknown },
+            fate: if is_aborted {
+                Fate::Uncommitted
+            } else {
+                Fate::Unknown
+            },
         });
     }
 }
@@ -89,7 +123,9 @@ impl Role for Sender {
     }
 
     fn hear(&mut self, _: &mut Connection, incoming: &Incoming, context: &mut Context<'_>) -> bool {
-        let Incoming::Frame(fields) = incoming else { return false };
+        let Incoming::Frame(fields) = incoming else {
+            return false;
+        };
         let number = |index| fields.number(index).expect("a field is a number");
         match fields.code {
             code::ATTACH => {}
@@ -99,15 +135,21 @@ impl Role for Sender {
                 }
             }
             code::DISPOSITION => {
-                let outcome = Fields::of(fields.get(4).clone()).ok().flatten().map(|state| state.code);
-                let (Some(first), Some(code::ACCEPTED | code::REJECTED)) = (number(1), outcome) else {
+                let outcome = Fields::of(fields.get(4).clone())
+                    .ok()
+                    .flatten()
+                    .map(|state| state.code);
+                let (Some(first), Some(code::ACCEPTED | code::REJECTED)) = (number(1), outcome)
+                else {
                     return false;
                 };
                 for offset in 0..=number(2).unwrap_or(first).wrapping_sub(first) {
                     let settled = self.unsettled.remove(&first.wrapping_add(offset));
                     let settled = settled.expect("an outcome is for an unsettled message");
                     context.judge.reach("AMQP 1.0: an outcome for a sender");
-                    context.judge.answer(settled, outcome == Some(code::ACCEPTED));
+                    context
+                        .judge
+                        .answer(settled, outcome == Some(code::ACCEPTED));
                 }
             }
             _ => return false,
@@ -120,7 +162,10 @@ impl Role for Sender {
             *context.next_channel += 1;
             self.channel = Some(*context.next_channel);
             self.target = one_in(context.rng, 2).then(|| Target::draw(context));
-            let address = self.target.as_ref().map(|it| message::address(it.exchange, &it.key));
+            let address = self
+                .target
+                .as_ref()
+                .map(|it| message::address(it.exchange, &it.key));
             connection.client.attach_sender(address.as_deref());
             return 20;
         };

@@ -11,25 +11,46 @@ use crate::simulation::ledger::{Fate, Ledger, Number};
 
 /// Checks a run whose queues are empty. `server` is the one that runs.
 pub(super) fn at_the_end(ledger: &Ledger, server: ServerId) -> Checked {
-    let durably_seen = ledger.entries.keys().filter(|(queue, number)| ledger.is_durable(*queue, *number));
-    let committed: BTreeSet<Number> =
-        durably_seen.filter_map(|(_, number)| ledger.published[number.0].transaction).collect();
-    let promised = ledger.published.iter().enumerate().flat_map(|(at, published)| {
-        let why = match published.fate {
-            Fate::Confirmed(_) => Some("confirmed"),
-            _ => published
-                .transaction
-                .filter(|first| committed.contains(first))
-                .map(|_| "in a transaction that took effect"),
-        };
-        published.queues.iter().filter_map(move |queue| Some((*queue, Number(at), why?)))
-    });
-    let delivered = ledger.entries.keys().map(|&(queue, number)| (queue, number, "delivered"));
+    let durably_seen = ledger
+        .entries
+        .keys()
+        .filter(|(queue, number)| ledger.is_durable(*queue, *number));
+    let committed: BTreeSet<Number> = durably_seen
+        .filter_map(|(_, number)| ledger.published[number.0].transaction)
+        .collect();
+    let promised = ledger
+        .published
+        .iter()
+        .enumerate()
+        .flat_map(|(at, published)| {
+            let why = match published.fate {
+                Fate::Confirmed(_) => Some("confirmed"),
+                _ => published
+                    .transaction
+                    .filter(|first| committed.contains(first))
+                    .map(|_| "in a transaction that took effect"),
+            };
+            published
+                .queues
+                .iter()
+                .filter_map(move |queue| Some((*queue, Number(at), why?)))
+        });
+    let delivered = ledger
+        .entries
+        .keys()
+        .map(|&(queue, number)| (queue, number, "delivered"));
     for (queue, number, why) in promised.chain(delivered) {
-        let is_owed = ledger.is_durable(queue, number) || ledger.published[number.0].server == Some(server);
+        let is_owed =
+            ledger.is_durable(queue, number) || ledger.published[number.0].server == Some(server);
         if is_owed && !has_left(ledger, queue, number) {
-            let what = format!("{number} was {why}, and is lost from {}", ledger.layout.queues[queue].name);
-            return Err(Violation { invariant: "confirmed_kept", what });
+            let what = format!(
+                "{number} was {why}, and is lost from {}",
+                ledger.layout.queues[queue].name
+            );
+            return Err(Violation {
+                invariant: "confirmed_kept",
+                what,
+            });
         }
     }
     Ok(())
@@ -37,13 +58,18 @@ pub(super) fn at_the_end(ledger: &Ledger, server: ServerId) -> Checked {
 
 fn has_left(ledger: &Ledger, at: usize, number: Number) -> bool {
     let (queue, entry) = (&ledger.layout.queues[at], ledger.entry(at, number));
-    let is_spilled = ledger.spilled_at.get(&at).is_some_and(|when| *when >= ledger.published[number.0].at);
+    let is_spilled = ledger
+        .spilled_at
+        .get(&at)
+        .is_some_and(|when| *when >= ledger.published[number.0].at);
     let may_have_died = match queue.dead {
         Some(dead) => ledger.entry(dead, number).is_some(),
         None => {
             entry.is_some_and(|entry| entry.is_rejected)
                 || queue.ttl_ms.or(queue.delivery_limit).is_some()
-                || queue.max_length.is_some_and(|(_, overflow)| overflow == "drop-head")
+                || queue
+                    .max_length
+                    .is_some_and(|(_, overflow)| overflow == "drop-head")
         }
     };
     entry.is_some_and(|entry| entry.is_acked) || is_spilled || may_have_died

@@ -20,11 +20,19 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
     let keeps_route = !is_record && seen.queue.origin.is_none();
     let faults = [
         (
-            !published.queues.contains(&seen.queue.origin.unwrap_or(seen.reader.queue)),
+            !published
+                .queues
+                .contains(&seen.queue.origin.unwrap_or(seen.reader.queue)),
             "it was not routed there",
         ),
-        (published.fate == Fate::Uncommitted, "its transaction was not committed"),
-        (!ledger.may_be_over(published.at, published.delay_ms), "its delay is not over"),
+        (
+            published.fate == Fate::Uncommitted,
+            "its transaction was not committed",
+        ),
+        (
+            !ledger.may_be_over(published.at, published.delay_ms),
+            "its delay is not over",
+        ),
         (seen.message.body != sent.body, "its body has changed"),
         (
             !is_record && lasting(&seen.message.properties) != lasting(&sent.properties),
@@ -32,7 +40,8 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
         ),
         (
             keeps_route
-                && (&seen.message.exchange, &seen.message.routing_key) != (&sent.exchange, &sent.routing_key),
+                && (&seen.message.exchange, &seen.message.routing_key)
+                    != (&sent.exchange, &sent.routing_key),
             "its exchange or routing key has changed",
         ),
     ];
@@ -47,7 +56,9 @@ pub(in crate::simulation) fn bare(number: Number, sent: &[u8], received: &[u8]) 
     if sent == received {
         Ok(())
     } else {
-        Err(violation(format!("the bare message of {number} has changed")))
+        Err(violation(format!(
+            "the bare message of {number} has changed"
+        )))
     }
 }
 
@@ -55,9 +66,16 @@ pub(in crate::simulation) fn bare(number: Number, sent: &[u8], received: &[u8]) 
 fn lasting(properties: &Properties) -> Properties {
     let mut headers = properties.headers.clone().unwrap_or_default();
     headers.0.retain(|(name, _)| !name.starts_with(b"x-"));
-    Properties { headers: Some(headers), expiration: None, ..properties.clone() }
+    Properties {
+        headers: Some(headers),
+        expiration: None,
+        ..properties.clone()
+    }
 }
 
 fn violation(what: String) -> Violation {
-    Violation { invariant: "content_intact", what }
+    Violation {
+        invariant: "content_intact",
+        what,
+    }
 }

@@ -27,7 +27,13 @@ impl Credit {
         if self.count <= self.allowed {
             return Ok(());
         }
-        violation(reader, format!("gets delivery {}, but its credit ends at {}", self.count, self.allowed))
+        violation(
+            reader,
+            format!(
+                "gets delivery {}, but its credit ends at {}",
+                self.count, self.allowed
+            ),
+        )
     }
 
     /// The server has answered the last flow with its own count.
@@ -38,10 +44,16 @@ impl Credit {
         if count == expected {
             return Ok(());
         }
-        violation(reader, format!("is told the delivery count {count} instead of {expected}"))
+        violation(
+            reader,
+            format!("is told the delivery count {count} instead of {expected}"),
+        )
     }
 }
 
 fn violation(reader: &Reader, what: String) -> Checked {
-    Err(Violation { invariant: "credit_holds", what: format!("channel {} {what}", reader.channel) })
+    Err(Violation {
+        invariant: "credit_holds",
+        what: format!("channel {} {what}", reader.channel),
+    })
 }

@@ -7,10 +7,17 @@ use crate::simulation::layout::Kind;
 use crate::simulation::ledger::{Fate, Ledger, Number, Seen};
 
 /// Returns the kind of death, if the message is a dead letter.
-pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Result<Option<&'static str>, Violation> {
+pub(super) fn delivered(
+    ledger: &Ledger,
+    seen: &Seen<'_>,
+) -> Result<Option<&'static str>, Violation> {
     let Some(at) = seen.queue.origin else {
         let is_refused = seen.published.fate == Fate::Refused && seen.published.queues.len() == 1;
-        return if is_refused { Err(violation(format!("{seen}, but has refused it"))) } else { Ok(None) };
+        return if is_refused {
+            Err(violation(format!("{seen}, but has refused it")))
+        } else {
+            Ok(None)
+        };
     };
     let origin = &ledger.layout.queues[at];
     let own_ttl = seen.published.message.properties.expiration.as_ref();
@@ -23,13 +30,21 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Result<Option<&'sta
         .as_ref()
         .and_then(|headers| headers.get("x-first-death-reason")?.as_str());
     match reason {
-        Some("rejected") if ledger.entry(at, seen.number).is_some_and(|entry| entry.is_rejected) => {
+        Some("rejected")
+            if ledger
+                .entry(at, seen.number)
+                .is_some_and(|entry| entry.is_rejected) =>
+        {
             Ok("dead: rejected")
         }
         Some("expired") if ttl.is_some_and(|ttl| ledger.may_be_over(seen.published.at, ttl)) => {
             Ok("dead: expired")
         }
-        Some("maxlen") if origin.max_length.is_some_and(|(_, overflow)| overflow != "reject-publish") => {
+        Some("maxlen")
+            if origin
+                .max_length
+                .is_some_and(|(_, overflow)| overflow != "reject-publish") =>
+        {
             Ok("dead: maxlen")
         }
         Some("delivery_limit") if origin.delivery_limit.is_some() => Ok("dead: delivery_limit"),
@@ -45,10 +60,15 @@ pub(super) fn refused(ledger: &Ledger, number: Number) -> Checked {
     };
     match ledger.published[number.0].queues.iter().any(could_refuse) {
         true => Ok(()),
-        false => Err(violation(format!("{number} has got a nack, but none of its queues has refused it"))),
+        false => Err(violation(format!(
+            "{number} has got a nack, but none of its queues has refused it"
+        ))),
     }
 }
 
 fn violation(what: String) -> Violation {
-    Violation { invariant: "deaths_have_reasons", what }
+    Violation {
+        invariant: "deaths_have_reasons",
+        what,
+    }
 }

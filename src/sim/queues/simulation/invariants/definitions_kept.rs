@@ -8,6 +8,13 @@ pub(in crate::simulation) fn checked(queue: &str, expected: Option<bool>, exists
     if expected.is_none_or(|expected| expected == exists) {
         return Ok(());
     }
-    let what = if exists { "was deleted, and exists" } else { "was declared, and is missing" };
-    Err(Violation { invariant: "definitions_kept", what: format!("{queue} {what}") })
+    let what = if exists {
+        "was deleted, and exists"
+    } else {
+        "was declared, and is missing"
+    };
+    Err(Violation {
+        invariant: "definitions_kept",
+        what: format!("{queue} {what}"),
+    })
 }

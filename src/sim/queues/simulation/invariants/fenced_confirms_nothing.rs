@@ -8,16 +8,29 @@ use crate::simulation::ledger::{Ledger, Number};
 pub(super) fn confirmed(ledger: &Ledger, number: Number) -> Checked {
     let published = &ledger.published[number.0];
     // A stream is a topic of its own, which any server may write.
-    let is_journalled =
-        |at: &usize| ledger.layout.queues[*at].kind != Kind::Stream && ledger.is_durable(*at, number);
-    let Some(server) = published.server.filter(|_| published.queues.iter().any(is_journalled)) else {
+    let is_journalled = |at: &usize| {
+        ledger.layout.queues[*at].kind != Kind::Stream && ledger.is_durable(*at, number)
+    };
+    let Some(server) = published
+        .server
+        .filter(|_| published.queues.iter().any(is_journalled))
+    else {
         return Ok(());
     };
-    match ledger.ran_at.iter().find(|(later, at)| **later > server && **at < published.at) {
+    match ledger
+        .ran_at
+        .iter()
+        .find(|(later, at)| **later > server && **at < published.at)
+    {
         Some((later, _)) => {
-            let what =
-                format!("server {} confirms {number}, which it got while server {} ran", server.0, later.0);
-            Err(Violation { invariant: "fenced_confirms_nothing", what })
+            let what = format!(
+                "server {} confirms {number}, which it got while server {} ran",
+                server.0, later.0
+            );
+            Err(Violation {
+                invariant: "fenced_confirms_nothing",
+                what,
+            })
         }
         None => Ok(()),
     }

@@ -13,15 +13,23 @@ use crate::simulation::layout::{Kind, Layout, Queue};
 pub(in crate::simulation) fn durable_part(layout: &Layout, queues: &Queues) -> BTreeSet<String> {
     let mut lines = BTreeSet::new();
     lines.extend(
-        queues.exchanges("/").map(|exchange| format!("exchange {}: {:?}", exchange.name, exchange.spec)),
+        queues
+            .exchanges("/")
+            .map(|exchange| format!("exchange {}: {:?}", exchange.name, exchange.spec)),
     );
     for (source, binding) in queues.bindings("/") {
         let (Destination::Queue(to) | Destination::Exchange(to)) = &binding.destination;
         lines.insert(format!("binding of {to} to {source}: {:?}", binding.key));
     }
-    for queue in queues.queues("/").filter(|queue| queue.is_declared && queue.spec.durable) {
+    for queue in queues
+        .queues("/")
+        .filter(|queue| queue.is_declared && queue.spec.durable)
+    {
         lines.insert(format!("queue {}: {:?}", queue.name, queue.spec));
-        let planned = layout.queues.iter().find(|planned| planned.name == **queue.name);
+        let planned = layout
+            .queues
+            .iter()
+            .find(|planned| planned.name == **queue.name);
         if planned.is_some_and(|planned| changes_at_rest(layout, planned)) {
             continue;
         }
@@ -45,12 +53,17 @@ fn changes_at_rest(layout: &Layout, queue: &Queue) -> bool {
     origin.ttl_ms.is_some() || queue.has_source || queue.kind == Kind::Stream
 }
 
-pub(in crate::simulation) fn compare(before: &BTreeSet<String>, after: &BTreeSet<String>) -> Checked {
+pub(in crate::simulation) fn compare(
+    before: &BTreeSet<String>,
+    after: &BTreeSet<String>,
+) -> Checked {
     if before == after {
         return Ok(());
     }
-    let (lost, new): (Vec<_>, Vec<_>) =
-        (before.difference(after).collect(), after.difference(before).collect());
+    let (lost, new): (Vec<_>, Vec<_>) = (
+        before.difference(after).collect(),
+        after.difference(before).collect(),
+    );
     Err(Violation {
         invariant: "journal_matches_memory",
         what: format!("memory had {lost:?}; the journal gives {new:?}"),

@@ -8,12 +8,22 @@ use crate::simulation::layout::Layout;
 
 pub(in crate::simulation) fn look(layout: &Layout, queues: &Queues) -> Checked {
     for queue in &layout.queues {
-        let Some((limit, _)) = queue.max_length else { continue };
-        let new = queues.ready_messages("/", &queue.name).filter(|message| !message.redelivered).count();
+        let Some((limit, _)) = queue.max_length else {
+            continue;
+        };
+        let new = queues
+            .ready_messages("/", &queue.name)
+            .filter(|message| !message.redelivered)
+            .count();
         if new as u64 > limit {
-            let what =
-                format!("{} has {new} messages that were never delivered; its limit is {limit}", queue.name);
-            return Err(Violation { invariant: "length_limit", what });
+            let what = format!(
+                "{} has {new} messages that were never delivered; its limit is {limit}",
+                queue.name
+            );
+            return Err(Violation {
+                invariant: "length_limit",
+                what,
+            });
         }
     }
     Ok(())

@@ -71,8 +71,16 @@ impl Judge {
     }
 
     pub(super) fn publish(&mut self, published: Published) -> Number {
-        let (number, Published { message, sender, .. }) = (self.ledger.next_number(), &published);
-        let (key, properties) = (String::from_utf8_lossy(&message.routing_key), &message.properties);
+        let (
+            number,
+            Published {
+                message, sender, ..
+            },
+        ) = (self.ledger.next_number(), &published);
+        let (key, properties) = (
+            String::from_utf8_lossy(&message.routing_key),
+            &message.properties,
+        );
         self.tell(format_args!(
             "{sender:?} publishes {number} to '{}' {key}: {} bytes, mode {:?}, priority {:?}, delay {}",
             message.exchange,
@@ -90,7 +98,11 @@ impl Judge {
         let what = if is_accepted { "confirmed" } else { "refused" };
         self.tell(format_args!("{number} is {what}"));
         self.reach(what);
-        let fate = if is_accepted { Fate::Confirmed(self.ledger.now) } else { Fate::Refused };
+        let fate = if is_accepted {
+            Fate::Confirmed(self.ledger.now)
+        } else {
+            Fate::Refused
+        };
         self.ledger.published[number.0].fate = fate;
         self.note(match is_accepted {
             true => fenced_confirms_nothing::confirmed(&self.ledger, number),
@@ -99,7 +111,13 @@ impl Judge {
     }
 
     /// A reader has got a message, which it holds from now on.
-    pub(super) fn deliver(&mut self, reader: &mut Reader, tag: u64, redelivered: bool, message: &Message) {
+    pub(super) fn deliver(
+        &mut self,
+        reader: &mut Reader,
+        tag: u64,
+        redelivered: bool,
+        message: &Message,
+    ) {
         let number = match content_intact::number_of(&self.ledger, message) {
             Ok(number) => number,
             Err(violation) => return self.note(Err(violation)),
@@ -109,7 +127,10 @@ impl Judge {
         let is_stream = self.ledger.layout.queues[reader.queue].kind == Kind::Stream;
         let entry = self.ledger.entry_mut(reader.queue, number);
         entry.is_acked |= is_stream;
-        let is_after_restart = entry.delivered_by.first().is_some_and(|first| *first < reader.server);
+        let is_after_restart = entry
+            .delivered_by
+            .first()
+            .is_some_and(|first| *first < reader.server);
         entry.delivered_by.insert(reader.server);
         if reader.no_ack {
             entry.is_acked = true;
@@ -122,14 +143,29 @@ impl Judge {
             ("delivered", true),
             ("redelivered", redelivered),
             ("delivered again by a later server", is_after_restart),
-            ("delivered after a delay", self.ledger.published[number.0].delay_ms > 0),
-            ("delivered after a sleep", self.ledger.published[number.0].delay_ms > 60_000),
-            ("delivered with a large body", message.body.len() > 512 << 10),
+            (
+                "delivered after a delay",
+                self.ledger.published[number.0].delay_ms > 0,
+            ),
+            (
+                "delivered after a sleep",
+                self.ledger.published[number.0].delay_ms > 60_000,
+            ),
+            (
+                "delivered with a large body",
+                message.body.len() > 512 << 10,
+            ),
             ("delivered from a stream", is_stream),
-            ("delivered from a Kafka topic", self.ledger.layout.queues[reader.queue].has_source),
+            (
+                "delivered from a Kafka topic",
+                self.ledger.layout.queues[reader.queue].has_source,
+            ),
             ("delivered without an ack", reader.no_ack),
         ];
-        situations.into_iter().filter(|(_, is_so)| *is_so).for_each(|(what, _)| self.reach(what));
+        situations
+            .into_iter()
+            .filter(|(_, is_so)| *is_so)
+            .for_each(|(what, _)| self.reach(what));
     }
 
     fn check_delivery(
@@ -140,11 +176,25 @@ impl Judge {
         message: &Message,
     ) -> Checked {
         let (ledger, new) = (&self.ledger, Entry::default());
-        let (published, queue) = (&ledger.published[number.0], &ledger.layout.queues[reader.queue]);
+        let (published, queue) = (
+            &ledger.published[number.0],
+            &ledger.layout.queues[reader.queue],
+        );
         let entry = ledger.entry(reader.queue, number).unwrap_or(&new);
-        let seen = Seen { reader, number, message, redelivered, published, queue, entry };
+        let seen = Seen {
+            reader,
+            number,
+            message,
+            redelivered,
+            published,
+            queue,
+            entry,
+        };
         if let Some(told) = &mut self.told {
-            told.push((ledger.now, format!("{seen}{}", if redelivered { ", redelivered" } else { "" })));
+            told.push((
+                ledger.now,
+                format!("{seen}{}", if redelivered { ", redelivered" } else { "" }),
+            ));
         }
         content_intact::delivered(ledger, &seen)?;
         prefetch_holds::delivered(&seen)?;
@@ -163,7 +213,10 @@ impl Judge {
 
     /// A reader sends an ack, a nack or a reject for a message that it held.
     pub(super) fn settle(&mut self, reader: &Reader, number: Number, outcome: Outcome) {
-        self.tell(format_args!("channel {} settles {number}: {outcome:?}", reader.channel));
+        self.tell(format_args!(
+            "channel {} settles {number}: {outcome:?}",
+            reader.channel
+        ));
         let entry = self.ledger.entry_mut(reader.queue, number);
         entry.holders.remove(&reader.server);
         entry.is_acked |= outcome == Outcome::Ack;
@@ -172,9 +225,17 @@ impl Judge {
     }
 
     /// A reply shows that the server has handled these settlements; the reply to a commit, that it has stored them.
-    pub(super) fn handled(&mut self, reader: &Reader, settled: &[(Number, Outcome)], is_stored: bool) {
+    pub(super) fn handled(
+        &mut self,
+        reader: &Reader,
+        settled: &[(Number, Outcome)],
+        is_stored: bool,
+    ) {
         let verb = if is_stored { "stored" } else { "handled" };
-        self.tell(format_args!("the settlements of channel {} are {verb}", reader.channel));
+        self.tell(format_args!(
+            "the settlements of channel {} are {verb}",
+            reader.channel
+        ));
         for &(number, outcome) in settled {
             if outcome == Outcome::Requeue {
                 self.order.requeued(reader, number);
@@ -195,7 +256,10 @@ impl Judge {
         self.tell(format_args!("channel {} closes", reader.channel));
         reader.is_closing = true;
         for number in std::mem::take(&mut reader.held).into_values() {
-            self.ledger.entry_mut(reader.queue, number).holders.remove(&reader.server);
+            self.ledger
+                .entry_mut(reader.queue, number)
+                .holders
+                .remove(&reader.server);
         }
     }
 

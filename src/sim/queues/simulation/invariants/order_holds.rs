@@ -27,17 +27,30 @@ struct Channel {
 
 impl OrderHolds {
     pub(super) fn settled(&mut self, reader: &Reader, number: Number) {
-        self.0.entry(reader.channel).or_default().returned.insert(number, None);
+        self.0
+            .entry(reader.channel)
+            .or_default()
+            .returned
+            .insert(number, None);
     }
 
     /// The server has handled the requeue, and the deliveries from before it have arrived.
     pub(super) fn requeued(&mut self, reader: &Reader, number: Number) {
         let channel = self.0.entry(reader.channel).or_default();
-        channel.returned.entry(number).and_modify(|since| *since = Some(channel.log.len()));
+        channel
+            .returned
+            .entry(number)
+            .and_modify(|since| *since = Some(channel.log.len()));
     }
 
     pub(super) fn delivered(&mut self, ledger: &Ledger, seen: &Seen<'_>) -> Checked {
-        let Seen { reader, number, published, queue, .. } = *seen;
+        let Seen {
+            reader,
+            number,
+            published,
+            queue,
+            ..
+        } = *seen;
         if queue.origin.is_some() || published.delay_ms > 0 {
             return Ok(());
         }
@@ -45,18 +58,30 @@ impl OrderHolds {
         let channel = self.0.entry(reader.channel).or_default();
         let rank = queue.rank(published.message.properties.priority);
         let class = (published.sender, rank);
-        if let Some(since) = channel.returned.remove(&number).flatten().filter(|_| is_strict)
-            && let Some((later, _)) =
-                channel.log[since..].iter().find(|other| other.1 == class && other.0 > number)
+        if let Some(since) = channel
+            .returned
+            .remove(&number)
+            .flatten()
+            .filter(|_| is_strict)
+            && let Some((later, _)) = channel.log[since..]
+                .iter()
+                .find(|other| other.1 == class && other.0 > number)
         {
-            return violation(format!("{seen} after {later}, which it had before it when it was requeued"));
+            return violation(format!(
+                "{seen} after {later}, which it had before it when it was requeued"
+            ));
         }
         channel.log.push((number, class));
         if channel.known.insert(number) && (is_strict || !seen.redelivered) {
-            if let Some(later) = channel.latest.insert(class, number).filter(|later| *later > number) {
+            if let Some(later) = channel
+                .latest
+                .insert(class, number)
+                .filter(|later| *later > number)
+            {
                 return violation(format!("{seen} after {later}"));
             }
-            let was_waiting = matches!(published.fate, Fate::Confirmed(at) if at < reader.opened_at);
+            let was_waiting =
+                matches!(published.fate, Fate::Confirmed(at) if at < reader.opened_at);
             // On a full disk, a transient message can stand behind one of its priority that is not stored. Lower ones go on.
             let may_be_held_up = published.message.properties.delivery_mode != Some(2)
                 && ledger.blocked.contains(&reader.server);
@@ -74,5 +99,8 @@ impl OrderHolds {
 }
 
 fn violation(what: String) -> Checked {
-    Err(Violation { invariant: "order_holds", what })
+    Err(Violation {
+        invariant: "order_holds",
+        what,
+    })
 }

@@ -10,5 +10,8 @@ pub(super) fn delivered(seen: &Seen<'_>) -> Checked {
     if prefetch == 0 || seen.reader.held.len() < prefetch {
         return Ok(());
     }
-    Err(Violation { invariant: "prefetch_holds", what: format!("{seen}, beyond its prefetch of {prefetch}") })
+    Err(Violation {
+        invariant: "prefetch_holds",
+        what: format!("{seen}, beyond its prefetch of {prefetch}"),
+    })
 }

@@ -17,22 +17,32 @@ pub(in crate::simulation) fn settled(host: &Host) -> Result<&Queues, String> {
     if let Some(offset) = queues.wanted_offset() {
         return Err(format!("the server reads the journal at {offset}"));
     }
-    let delayed: u64 =
-        [DELAYED, SCHEDULER].iter().filter_map(|name| Some(queues.exchange("/", name)?.delayed)).sum();
+    let delayed: u64 = [DELAYED, SCHEDULER]
+        .iter()
+        .filter_map(|name| Some(queues.exchange("/", name)?.delayed))
+        .sum();
     match (queues.uncommitted_bytes(), delayed) {
         (0, 0) => Ok(queues),
-        (bytes, _) => Err(format!("{bytes} bytes are not committed, and {delayed} messages are delayed")),
+        (bytes, _) => Err(format!(
+            "{bytes} bytes are not committed, and {delayed} messages are delayed"
+        )),
     }
 }
 
 /// The server has no connections, and nobody holds a message.
 pub(in crate::simulation) fn at_rest(host: &Host) -> Result<(), String> {
     let queues = settled(host)?;
-    if let Some(connection) = queues.connections().find(|connection| connection.client.protocol.is_some()) {
+    if let Some(connection) = queues
+        .connections()
+        .find(|connection| connection.client.protocol.is_some())
+    {
         return Err(format!("{} is open", connection.client.name));
     }
     match queues.queues("/").find(|queue| queue.unacked > 0) {
-        Some(queue) => Err(format!("{} has {} unacknowledged messages", queue.name, queue.unacked)),
+        Some(queue) => Err(format!(
+            "{} has {} unacknowledged messages",
+            queue.name, queue.unacked
+        )),
         None => Ok(()),
     }
 }
@@ -42,19 +52,29 @@ pub(in crate::simulation) fn drained(host: &Host, ledger: &Ledger) -> Result<(),
     let queues = settled(host)?;
     let planned = &ledger.layout.queues;
     for queue in planned.iter().filter(|queue| queue.kind != Kind::Stream) {
-        if let Some(view) = queues.queue("/", &queue.name).filter(|view| view.ready + view.unacked > 0) {
+        if let Some(view) = queues
+            .queue("/", &queue.name)
+            .filter(|view| view.ready + view.unacked > 0)
+        {
             return Err(format!(
                 "{} has {} ready and {} unacknowledged",
                 queue.name, view.ready, view.unacked
             ));
         }
     }
-    let confirmed =
-        ledger.published.iter().enumerate().filter(|(_, one)| matches!(one.fate, Fate::Confirmed(_)));
-    let mut owed = confirmed.flat_map(|(at, one)| one.queues.iter().map(move |queue| (*queue, Number(at))));
+    let confirmed = ledger
+        .published
+        .iter()
+        .enumerate()
+        .filter(|(_, one)| matches!(one.fate, Fate::Confirmed(_)));
+    let mut owed =
+        confirmed.flat_map(|(at, one)| one.queues.iter().map(move |queue| (*queue, Number(at))));
     let is_topic = |at: usize| planned[at].kind == Kind::Stream || planned[at].has_source;
     match owed.find(|&(at, number)| {
-        is_topic(at) && ledger.entry(at, number).is_none_or(|entry| !entry.is_acked && !entry.is_rejected)
+        is_topic(at)
+            && ledger
+                .entry(at, number)
+                .is_none_or(|entry| !entry.is_acked && !entry.is_rejected)
     }) {
         Some((at, number)) => Err(format!("{} has not delivered {number}", planned[at].name)),
         None => Ok(()),

@@ -17,26 +17,36 @@ pub(super) struct StreamsAgree {
 
 impl StreamsAgree {
     pub(super) fn end(&self) -> i64 {
-        self.numbers.last_key_value().map_or(0, |(offset, _)| offset + 1)
+        self.numbers
+            .last_key_value()
+            .map_or(0, |(offset, _)| offset + 1)
     }
 
     pub(super) fn delivered(&mut self, seen: &Seen<'_>) -> Checked {
         let headers = seen.message.properties.headers.as_ref();
-        let Some(offset) = headers.and_then(|headers| headers.get("x-stream-offset")?.as_integer()) else {
+        let Some(offset) = headers.and_then(|headers| headers.get("x-stream-offset")?.as_integer())
+        else {
             return violation(format!("{seen} without an offset"));
         };
         let number = *self.numbers.entry(offset).or_insert(seen.number);
         let known = *self.offsets.entry(seen.number).or_insert(offset);
         if (number, known) != (seen.number, offset) {
-            return violation(format!("{seen} at {offset}, but {number} is there, and it is at {known}"));
+            return violation(format!(
+                "{seen} at {offset}, but {number} is there, and it is at {known}"
+            ));
         }
         match self.latest.insert(seen.reader.channel, offset) {
-            Some(latest) if latest >= offset => violation(format!("{seen} at {offset}, after {latest}")),
+            Some(latest) if latest >= offset => {
+                violation(format!("{seen} at {offset}, after {latest}"))
+            }
             _ => Ok(()),
         }
     }
 }
 
 fn violation(what: String) -> Checked {
-    Err(Violation { invariant: "streams_agree", what })
+    Err(Violation {
+        invariant: "streams_agree",
+        what,
+    })
 }

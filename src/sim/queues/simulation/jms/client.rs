@@ -89,7 +89,9 @@ impl Client {
 
     pub(super) fn next_at(&self, phase: Phase) -> Option<Instant> {
         let is_active = match phase {
-            Phase::Setup => self.reader.is_some_and(|reader| reader.place.is_subscription()),
+            Phase::Setup => self
+                .reader
+                .is_some_and(|reader| reader.place.is_subscription()),
             Phase::Work => true,
             Phase::Drain => self.reader.is_some(),
             Phase::Recover | Phase::Rest => false,
@@ -102,7 +104,10 @@ impl Client {
             return Some("a durable subscription is not made".to_owned());
         }
         let link = self.link.as_ref().filter(|link| !link.awaited.is_empty())?;
-        Some(format!("{:?} waits for a receipt of server {}", link.socket, link.server.0))
+        Some(format!(
+            "{:?} waits for a receipt of server {}",
+            link.socket, link.server.0
+        ))
     }
 
     pub(super) fn act(&mut self, context: &mut Context<'_>) {
@@ -110,9 +115,15 @@ impl Client {
         if self.next_at(context.phase).is_none_or(|at| at > now) {
             return;
         }
-        let pause_max_ms = if is_working && !one_in(context.rng, 3) { self.pause_max_ms } else { 20 };
+        let pause_max_ms = if is_working && !one_in(context.rng, 3) {
+            self.pause_max_ms
+        } else {
+            20
+        };
         self.acts_at = now + Duration::from_millis(1 + context.rng.below(pause_max_ms));
-        let Some(link) = &mut self.link else { return self.dial(context) };
+        let Some(link) = &mut self.link else {
+            return self.dial(context);
+        };
         if link.is_connected && link.awaited.len() < AWAITED_MAX {
             match self.reader {
                 None => link.produce(self.body_bytes, context),
@@ -132,12 +143,26 @@ impl Client {
             peer = Peer::speaking("activemq-amqp", true).expect("the name is known");
             Wire::Amqp1(Box::new(Translator::new(self.reader.is_none())))
         } else {
-            let id = self.reader.filter(|it| it.place.is_subscription()).map(|it| format!("{:?}", it.place));
-            Wire::Stomp(StompClient::connecting(id.as_deref().map(|id| ("client-id", id)).as_slice()))
+            let id = self
+                .reader
+                .filter(|it| it.place.is_subscription())
+                .map(|it| format!("{:?}", it.place));
+            Wire::Stomp(StompClient::connecting(
+                id.as_deref().map(|id| ("client-id", id)).as_slice(),
+            ))
         };
         let socket = context.host.connect_as(context.judge.ledger.now, peer);
         let (server, awaited, held) = (context.host.newest(), VecDeque::new(), VecDeque::new());
-        self.link.insert(Link { socket, server, wire, is_connected: false, awaited, held }).flush(context);
+        self.link
+            .insert(Link {
+                socket,
+                server,
+                wire,
+                is_connected: false,
+                awaited,
+                held,
+            })
+            .flush(context);
     }
 
     fn hang_up(&mut self, context: &mut Context<'_>) {
@@ -150,11 +175,20 @@ impl Client {
         }
     }
 
-    pub(super) fn hear(&mut self, socket: SocketId, bytes: Option<&[u8]>, context: &mut Context<'_>) {
-        let Some(link) = self.link.as_mut().filter(|link| link.socket == socket) else { return };
+    pub(super) fn hear(
+        &mut self,
+        socket: SocketId,
+        bytes: Option<&[u8]>,
+        context: &mut Context<'_>,
+    ) {
+        let Some(link) = self.link.as_mut().filter(|link| link.socket == socket) else {
+            return;
+        };
         let Some(bytes) = bytes else {
             if link.is_connected {
-                context.judge.closed(link.server, &format_args!("closing JMS's {socket:?}"));
+                context
+                    .judge
+                    .closed(link.server, &format_args!("closing JMS's {socket:?}"));
             }
             return self.hang_up(context);
         };
@@ -181,46 +215,77 @@ impl Client {
 impl Link {
     fn flush(&mut self, context: &mut Context<'_>) {
         if let Some(bytes) = self.wire.take_bytes() {
-            context.host.send(context.judge.ledger.now, self.socket, bytes);
+            context
+                .host
+                .send(context.judge.ledger.now, self.socket, bytes);
         }
     }
 
     fn subscribe(&mut self, reader: &Reader, prefetch: usize) {
         let prefetch = prefetch.to_string();
-        let mut headers = vec![("id", "s"), ("destination", reader.place.source()), WITH_RECEIPT];
-        headers.extend([("ack", "client-individual"), ("activemq.prefetchSize", &prefetch)]);
+        let mut headers = vec![
+            ("id", "s"),
+            ("destination", reader.place.source()),
+            WITH_RECEIPT,
+        ];
+        headers.extend([
+            ("ack", "client-individual"),
+            ("activemq.prefetchSize", &prefetch),
+        ]);
         headers.extend(reader.selector().map(|selector| ("selector", selector)));
-        headers.extend(reader.place.is_subscription().then_some(("activemq.subscriptionName", "d")));
+        headers.extend(
+            reader
+                .place
+                .is_subscription()
+                .then_some(("activemq.subscriptionName", "d")),
+        );
         self.wire.send("SUBSCRIBE", &headers, &[]);
         self.awaited.push_back(Awaited::default());
     }
 
     fn receipt(&mut self, context: &mut Context<'_>) {
         let Awaited { sent, removed } = self.awaited.pop_front().expect("a receipt was asked for");
-        context
-            .judge
-            .tell(format_args!("{:?} has a receipt: sent {sent:?}, removed {removed:?}", self.socket));
+        context.judge.tell(format_args!(
+            "{:?} has a receipt: sent {sent:?}, removed {removed:?}",
+            self.socket
+        ));
         if !self.wire.is_stomp() && !sent.is_empty() {
-            context.judge.reach("AMQP 1.0: accepted in ActiveMQ's dialect");
+            context
+                .judge
+                .reach("AMQP 1.0: accepted in ActiveMQ's dialect");
         }
-        sent.into_iter().for_each(|number| context.ledger.sent[number.0].is_confirmed = true);
+        sent.into_iter()
+            .for_each(|number| context.ledger.sent[number.0].is_confirmed = true);
         if let Some(entry) = removed.and_then(|key| context.ledger.entries.get_mut(&key)) {
             entry.stored_by.get_or_insert(self.server);
         }
     }
 
-    fn hold(&mut self, reader: &'static Reader, prefetch: usize, frame: &Frame, context: &mut Context<'_>) {
-        let holder = Holder { reader, socket: self.socket, server: self.server };
+    fn hold(
+        &mut self,
+        reader: &'static Reader,
+        prefetch: usize,
+        frame: &Frame,
+        context: &mut Context<'_>,
+    ) {
+        let holder = Holder {
+            reader,
+            socket: self.socket,
+            server: self.server,
+        };
         if !self.wire.is_stomp() {
-            context.judge.reach("AMQP 1.0: delivered in ActiveMQ's dialect");
+            context
+                .judge
+                .reach("AMQP 1.0: delivered in ActiveMQ's dialect");
         }
         match context.ledger.deliver(holder, frame, context.judge) {
-            Ok(key) if self.held.len() < prefetch => {
-                self.held.push_back((key, frame.text("ack").unwrap_or_default()))
-            }
-            Ok(key) => {
-                context.judge.note(Err(violation("prefetch_holds", format!("{key:?} is beyond {prefetch}"))))
-            }
+            Ok(key) if self.held.len() < prefetch => self
+                .held
+                .push_back((key, frame.text("ack").unwrap_or_default())),
+            Ok(key) => context.judge.note(Err(violation(
+                "prefetch_holds",
+                format!("{key:?} is beyond {prefetch}"),
+            ))),
             Err(violation) => context.judge.note(Err(violation)),
         }
     }
@@ -239,7 +304,13 @@ impl Link {
             numbers.push(self.send(place, padding, transaction, None, context));
         }
         if transaction.is_some() {
-            self.end_transaction(Awaited { sent: numbers, removed: None }, context);
+            self.end_transaction(
+                Awaited {
+                    sent: numbers,
+                    removed: None,
+                },
+                context,
+            );
         }
     }
 
@@ -252,27 +323,48 @@ impl Link {
         context: &mut Context<'_>,
     ) -> Number {
         let (rng, number) = (&mut *context.rng, Number(context.ledger.sent.len()));
-        let (is_red, group) =
-            (one_in(rng, 2), (place == Place::Grouped).then(|| rng.below(ENDING_GROUP + 1)));
+        let (is_red, group) = (
+            one_in(rng, 2),
+            (place == Place::Grouped).then(|| rng.below(ENDING_GROUP + 1)),
+        );
         let is_scheduled = self.wire.is_stomp() && place == Place::Work && one_in(rng, 5);
         let delay_ms = if is_scheduled { 1 + rng.below(1000) } else { 0 };
         let delay_ms = context.judge.ledger.stretched(delay_ms);
         let repeat = if delay_ms > 0 { rng.below(3) } else { 0 };
-        let texts = [number.0 as u64, group.unwrap_or(0), delay_ms, repeat].map(|number| number.to_string());
-        let mut headers =
-            vec![("destination", place.destination()), ("persistent", "true"), ("number", &texts[0])];
+        let texts = [number.0 as u64, group.unwrap_or(0), delay_ms, repeat]
+            .map(|number| number.to_string());
+        let mut headers = vec![
+            ("destination", place.destination()),
+            ("persistent", "true"),
+            ("number", &texts[0]),
+        ];
         headers.push(("colour", if is_red { "red" } else { "blue" }));
         headers.extend(group.map(|_| ("JMSXGroupID", &*texts[1])));
-        headers.extend((group == Some(ENDING_GROUP) && one_in(rng, 2)).then_some(("JMSXGroupSeq", "-1")));
+        headers.extend(
+            (group == Some(ENDING_GROUP) && one_in(rng, 2)).then_some(("JMSXGroupSeq", "-1")),
+        );
         if delay_ms > 0 {
-            headers.extend([("AMQ_SCHEDULED_DELAY", &*texts[2]), ("AMQ_SCHEDULED_PERIOD", "300")]);
+            headers.extend([
+                ("AMQ_SCHEDULED_DELAY", &*texts[2]),
+                ("AMQ_SCHEDULED_PERIOD", "300"),
+            ]);
             headers.extend((repeat > 0).then_some(("AMQ_SCHEDULED_REPEAT", &*texts[3])));
         }
-        headers.push(if transaction.is_some() { IN_TRANSACTION } else { WITH_RECEIPT });
+        headers.push(if transaction.is_some() {
+            IN_TRANSACTION
+        } else {
+            WITH_RECEIPT
+        });
         let body = number.body(padding as usize);
         self.wire.send("SEND", &headers, &body);
-        context.judge.tell(format_args!("{:?} sends JMS's {number}: {headers:?}", self.socket));
-        self.awaited.extend(transaction.is_none().then(|| Awaited { sent: vec![number], removed: None }));
+        context.judge.tell(format_args!(
+            "{:?} sends JMS's {number}: {headers:?}",
+            self.socket
+        ));
+        self.awaited.extend(transaction.is_none().then(|| Awaited {
+            sent: vec![number],
+            removed: None,
+        }));
         context.ledger.sent.push(Sent {
             places: [place]
                 .into_iter()
@@ -299,8 +391,12 @@ impl Link {
             self.wire.send("ABORT", &[IN_TRANSACTION], &[]);
             return false;
         }
-        awaited.sent.iter().for_each(|number| context.ledger.sent[number.0].may_exist = true);
-        self.wire.send("COMMIT", &[IN_TRANSACTION, WITH_RECEIPT], &[]);
+        awaited
+            .sent
+            .iter()
+            .for_each(|number| context.ledger.sent[number.0].may_exist = true);
+        self.wire
+            .send("COMMIT", &[IN_TRANSACTION, WITH_RECEIPT], &[]);
         self.awaited.push_back(awaited);
         true
     }
@@ -308,25 +404,46 @@ impl Link {
     /// Settles one of the first messages that it holds.
     fn settle(&mut self, context: &mut Context<'_>) {
         let at = context.rng.below(self.held.len().min(2) as u64) as usize;
-        let Some((key, ack)) = self.held.remove(at) else { return };
+        let Some((key, ack)) = self.held.remove(at) else {
+            return;
+        };
         let is_free = key.0 == Place::Work && context.phase == Phase::Work;
-        context.judge.tell(format_args!("{:?} settles {key:?}", self.socket));
+        context
+            .judge
+            .tell(format_args!("{:?} settles {key:?}", self.socket));
         context.ledger.release(&key, self.server);
         if is_free && self.wire.is_stomp() && one_in(context.rng, 2) {
             self.wire.send("BEGIN", &[IN_TRANSACTION], &[]);
             self.wire.send("ACK", &[("id", &ack), IN_TRANSACTION], &[]);
             let first = Some(Number(context.ledger.sent.len()));
             let sent = vec![self.send(Place::Results, 0, first, Some(key.clone()), context)];
-            if self.end_transaction(Awaited { sent, removed: Some(key.clone()) }, context) {
+            if self.end_transaction(
+                Awaited {
+                    sent,
+                    removed: Some(key.clone()),
+                },
+                context,
+            ) {
                 return;
             }
         }
         let rejects = is_free && one_in(context.rng, 4);
         let waits = self.wire.is_stomp() && one_in(context.rng, 2);
         let entry = context.ledger.release(&key, self.server);
-        *if rejects { &mut entry.is_rejected } else { &mut entry.is_acked } = true;
+        *if rejects {
+            &mut entry.is_rejected
+        } else {
+            &mut entry.is_acked
+        } = true;
         let headers = [("id", &*ack), WITH_RECEIPT];
-        self.wire.send(if rejects { "NACK" } else { "ACK" }, &headers[..1 + usize::from(waits)], &[]);
-        self.awaited.extend(waits.then_some(Awaited { sent: Vec::new(), removed: Some(key) }));
+        self.wire.send(
+            if rejects { "NACK" } else { "ACK" },
+            &headers[..1 + usize::from(waits)],
+            &[],
+        );
+        self.awaited.extend(waits.then_some(Awaited {
+            sent: Vec::new(),
+            removed: Some(key),
+        }));
     }
 }

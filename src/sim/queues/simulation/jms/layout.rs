@@ -57,27 +57,63 @@ impl Reader {
 
     pub(super) fn selector(&self) -> Option<&'static str> {
         self.wants_red.map(|wants_red| {
-            if wants_red { "colour = 'red'" } else { "NOT (colour LIKE 'r_d') AND number >= 0" }
+            if wants_red {
+                "colour = 'red'"
+            } else {
+                "NOT (colour LIKE 'r_d') AND number >= 0"
+            }
         })
     }
 }
 
 pub(super) static READERS: [Reader; 10] = [
-    Reader { place: Place::Work, wants_red: Some(true) },
-    Reader { place: Place::Work, wants_red: Some(true) },
-    Reader { place: Place::Work, wants_red: Some(false) },
-    Reader { place: Place::Grouped, wants_red: None },
-    Reader { place: Place::Grouped, wants_red: None },
-    Reader { place: Place::Grouped, wants_red: None },
-    Reader { place: Place::AllNews, wants_red: None },
-    Reader { place: Place::RedNews, wants_red: Some(true) },
-    Reader { place: Place::Results, wants_red: None },
-    Reader { place: Place::Dead, wants_red: None },
+    Reader {
+        place: Place::Work,
+        wants_red: Some(true),
+    },
+    Reader {
+        place: Place::Work,
+        wants_red: Some(true),
+    },
+    Reader {
+        place: Place::Work,
+        wants_red: Some(false),
+    },
+    Reader {
+        place: Place::Grouped,
+        wants_red: None,
+    },
+    Reader {
+        place: Place::Grouped,
+        wants_red: None,
+    },
+    Reader {
+        place: Place::Grouped,
+        wants_red: None,
+    },
+    Reader {
+        place: Place::AllNews,
+        wants_red: None,
+    },
+    Reader {
+        place: Place::RedNews,
+        wants_red: Some(true),
+    },
+    Reader {
+        place: Place::Results,
+        wants_red: None,
+    },
+    Reader {
+        place: Place::Dead,
+        wants_red: None,
+    },
 ];
 
 /// The group that its producers end now and then. The others keep their owners.
 pub(super) const ENDING_GROUP: u64 = 3;
 
 pub(super) fn is_own(queue: &str) -> bool {
-    queue.starts_with("jms.") || queue.starts_with(Address::SUBSCRIPTION) || queue == DEAD_LETTER_QUEUE
+    queue.starts_with("jms.")
+        || queue.starts_with(Address::SUBSCRIPTION)
+        || queue == DEAD_LETTER_QUEUE
 }

@@ -71,35 +71,62 @@ pub(super) struct Ledger {
 
 impl Ledger {
     /// Checks a MESSAGE, which the consumer holds from now on.
-    pub(super) fn deliver(&mut self, to: Holder, frame: &Frame, judge: &mut Judge) -> Result<Key, Violation> {
+    pub(super) fn deliver(
+        &mut self,
+        to: Holder,
+        frame: &Frame,
+        judge: &mut Judge,
+    ) -> Result<Key, Violation> {
         let (place, server) = (to.reader.place, to.server);
         let number = Number::read(&frame.body)
             .filter(|it| self.sent.get(it.0).is_some_and(|it| it.body == frame.body));
-        let number =
-            number.ok_or_else(|| violation("content_intact", format!("{place:?} has {:?}", frame.body)))?;
-        let key = (place, number, frame.header("message-id").cloned().unwrap_or_default());
-        let seen = format!("server {} delivers JMS's {number} of {place:?} on {:?}", server.0, to.socket);
+        let number = number.ok_or_else(|| {
+            violation("content_intact", format!("{place:?} has {:?}", frame.body))
+        })?;
+        let key = (
+            place,
+            number,
+            frame.header("message-id").cloned().unwrap_or_default(),
+        );
+        let seen = format!(
+            "server {} delivers JMS's {number} of {place:?} on {:?}",
+            server.0, to.socket
+        );
         judge.tell(format_args!("{seen}"));
         let fail = |invariant, why: &str| Err(violation(invariant, format!("{seen}, {why}")));
-        self.check_content(to, &key, judge).or_else(|(invariant, why)| fail(invariant, why))?;
-        self.check_turn(to, number).or_else(|(invariant, why)| fail(invariant, why))?;
+        self.check_content(to, &key, judge)
+            .or_else(|(invariant, why)| fail(invariant, why))?;
+        self.check_turn(to, number)
+            .or_else(|(invariant, why)| fail(invariant, why))?;
         let entry = self.entries.entry(key.clone()).or_default();
         if entry.holders.insert(server, to.socket).is_some() {
             fail("one_holder", "while it is held")?;
         }
         let is_fenced = !judge.ledger.unfenced.contains(&server);
-        if entry.stored_by.is_some_and(|earlier| earlier == server || earlier < server && is_fenced) {
+        if entry
+            .stored_by
+            .is_some_and(|earlier| earlier == server || earlier < server && is_fenced)
+        {
             fail("acks_are_final", "after its removal was stored")?;
         }
         if frame.header("redelivered").is_none()
-            && entry.delivered_by.first().is_some_and(|first| *first <= server)
+            && entry
+                .delivered_by
+                .first()
+                .is_some_and(|first| *first <= server)
         {
             fail("redelivery_marked", "as new")?;
         }
         entry.delivered_by.insert(server);
         let sent = &self.sent[number.0];
-        if let Some(cause) = sent.cause.as_ref().and_then(|cause| self.entries.get_mut(cause))
-            && cause.result.replace(number).is_some_and(|other| other != number)
+        if let Some(cause) = sent
+            .cause
+            .as_ref()
+            .and_then(|cause| self.entries.get_mut(cause))
+            && cause
+                .result
+                .replace(number)
+                .is_some_and(|other| other != number)
         {
             fail("acks_are_final", "the second result of one message")?;
         }
@@ -109,22 +136,43 @@ impl Ledger {
         let situations = [
             ("JMS: selected", to.reader.wants_red.is_some()),
             ("JMS: delivered in a group", sent.group.is_some()),
-            ("JMS: delivered to a durable subscription", place.is_subscription()),
-            ("JMS: repeated by a schedule", self.copies(place, number).count() > 1),
+            (
+                "JMS: delivered to a durable subscription",
+                place.is_subscription(),
+            ),
+            (
+                "JMS: repeated by a schedule",
+                self.copies(place, number).count() > 1,
+            ),
             ("JMS: a transaction's result", sent.cause.is_some()),
             ("JMS: dead letter", place == Place::Dead),
         ];
-        situations.into_iter().filter(|(_, is_so)| *is_so).for_each(|(what, _)| judge.reach(what));
+        situations
+            .into_iter()
+            .filter(|(_, is_so)| *is_so)
+            .for_each(|(what, _)| judge.reach(what));
         Ok(key)
     }
 
-    fn check_content(&self, to: Holder, (place, number, id): &Key, judge: &Judge) -> Result<(), Broken> {
+    fn check_content(
+        &self,
+        to: Holder,
+        (place, number, id): &Key,
+        judge: &Judge,
+    ) -> Result<(), Broken> {
         let sent = &self.sent[number.0];
-        let was_rejected =
-            || self.entries.get(&(Place::Work, *number, id.clone())).is_some_and(|it| it.is_rejected);
+        let was_rejected = || {
+            self.entries
+                .get(&(Place::Work, *number, id.clone()))
+                .is_some_and(|it| it.is_rejected)
+        };
         if !sent.may_exist {
             Err(("content_intact", "which was not committed"))
-        } else if to.reader.wants_red.is_some_and(|wants_red| wants_red != sent.is_red) {
+        } else if to
+            .reader
+            .wants_red
+            .is_some_and(|wants_red| wants_red != sent.is_red)
+        {
             Err(("selectors_hold", "which its selector does not match"))
         } else if *place == Place::Dead && !was_rejected() {
             Err(("deaths_have_reasons", "which nobody has rejected"))
@@ -141,12 +189,14 @@ impl Ledger {
     fn check_turn(&mut self, to: Holder, number: Number) -> Result<(), Broken> {
         let sent = &self.sent[number.0];
         let group = sent.group.filter(|group| *group != ENDING_GROUP);
-        if group.is_some_and(|group| *self.owners.entry((to.server, group)).or_insert(to.socket) != to.socket)
-        {
+        if group.is_some_and(|group| {
+            *self.owners.entry((to.server, group)).or_insert(to.socket) != to.socket
+        }) {
             return Err(("groups_hold", "while another consumer owns its group"));
         }
         let is_ordered = group.is_some() || to.reader.place.is_subscription();
-        if is_ordered && self.latest.insert((to.socket, sent.sender, group), number) > Some(number) {
+        if is_ordered && self.latest.insert((to.socket, sent.sender, group), number) > Some(number)
+        {
             return Err(("order_holds", "after a later one"));
         }
         Ok(())
@@ -168,9 +218,19 @@ impl Ledger {
     /// a transaction with a result, or as a dead letter.
     pub(super) fn at_the_end(&self) -> Checked {
         let seen = BTreeSet::from_iter(self.entries.keys().map(|(_, number, _)| *number));
-        let committed = BTreeSet::from_iter(seen.iter().filter_map(|number| self.sent[number.0].transaction));
-        for (number, sent) in self.sent.iter().enumerate().map(|(at, sent)| (Number(at), sent)) {
-            let is_in_committed = sent.transaction.is_some_and(|first| committed.contains(&first));
+        let committed = BTreeSet::from_iter(
+            seen.iter()
+                .filter_map(|number| self.sent[number.0].transaction),
+        );
+        for (number, sent) in self
+            .sent
+            .iter()
+            .enumerate()
+            .map(|(at, sent)| (Number(at), sent))
+        {
+            let is_in_committed = sent
+                .transaction
+                .is_some_and(|first| committed.contains(&first));
             if !(sent.is_confirmed || seen.contains(&number) || is_in_committed) {
                 continue;
             }
@@ -178,7 +238,9 @@ impl Ledger {
                 let has_left = |((_, _, id), entry): &(&Key, &Entry)| {
                     entry.is_acked
                         || entry.result.is_some()
-                        || self.entries.contains_key(&(Place::Dead, number, id.clone()))
+                        || self
+                            .entries
+                            .contains_key(&(Place::Dead, number, id.clone()))
                 };
                 if self.copies(place, number).filter(has_left).count() < sent.copies {
                     return Err(violation(
@@ -192,7 +254,8 @@ impl Ledger {
     }
 
     fn copies(&self, place: Place, number: Number) -> impl Iterator<Item = (&Key, &Entry)> {
-        self.entries.range((place, number, Bytes::new())..(place, Number(number.0 + 1), Bytes::new()))
+        self.entries
+            .range((place, number, Bytes::new())..(place, Number(number.0 + 1), Bytes::new()))
     }
 }
 

@@ -35,12 +35,20 @@ pub(super) struct Workload {
 impl Workload {
     pub(super) fn new(plan: &Plan) -> Self {
         let mut rng = Rng::new(plan.seed() ^ 0x5704_9b1d);
-        let roles = [None; PRODUCERS].into_iter().chain(layout::READERS.iter().map(Some));
+        let roles = [None; PRODUCERS]
+            .into_iter()
+            .chain(layout::READERS.iter().map(Some));
         let clients = roles.enumerate().map(|(at, reader)| {
-            let speaks_amqp1 = plan.has_amqp1() && at % 2 == 1 && reader.is_none_or(Reader::suits_amqp1);
+            let speaks_amqp1 =
+                plan.has_amqp1() && at % 2 == 1 && reader.is_none_or(Reader::suits_amqp1);
             Client::new(reader, speaks_amqp1, plan.body_bytes, &mut rng)
         });
-        Self { clients: clients.collect(), ledger: Ledger::default(), rng, phase: Phase::Rest }
+        Self {
+            clients: clients.collect(),
+            ledger: Ledger::default(),
+            rng,
+            phase: Phase::Rest,
+        }
     }
 
     /// Begins a phase. Before `Rest` all clients close their sockets.
@@ -51,7 +59,10 @@ impl Workload {
 
     /// When `act` is due.
     pub(super) fn next_at(&self) -> Option<Instant> {
-        self.clients.iter().filter_map(|client| client.next_at(self.phase)).min()
+        self.clients
+            .iter()
+            .filter_map(|client| client.next_at(self.phase))
+            .min()
     }
 
     pub(super) fn act(&mut self, host: &mut Host, judge: &mut Judge) {
@@ -66,12 +77,16 @@ impl Workload {
         host: &mut Host,
         judge: &mut Judge,
     ) {
-        self.each(host, judge, |client, context| client.hear(socket, bytes, context));
+        self.each(host, judge, |client, context| {
+            client.hear(socket, bytes, context)
+        });
     }
 
     /// What a client still waits for in this phase.
     pub(super) fn waits_for(&self) -> Option<String> {
-        self.clients.iter().find_map(|client| client.waits_for(self.phase))
+        self.clients
+            .iter()
+            .find_map(|client| client.waits_for(self.phase))
     }
 
     /// Checks a run whose queues are empty.
@@ -79,20 +94,35 @@ impl Workload {
         self.ledger.at_the_end()
     }
 
-    fn each(&mut self, host: &mut Host, judge: &mut Judge, call: impl Fn(&mut Client, &mut Context<'_>)) {
-        let context =
-            &mut Context { host, judge, ledger: &mut self.ledger, rng: &mut self.rng, phase: self.phase };
-        self.clients.iter_mut().for_each(|client| call(client, context));
+    fn each(
+        &mut self,
+        host: &mut Host,
+        judge: &mut Judge,
+        call: impl Fn(&mut Client, &mut Context<'_>),
+    ) {
+        let context = &mut Context {
+            host,
+            judge,
+            ledger: &mut self.ledger,
+            rng: &mut self.rng,
+            phase: self.phase,
+        };
+        self.clients
+            .iter_mut()
+            .for_each(|client| call(client, context));
     }
 }
 
 /// What is missing until these clients' queues are empty.
 pub(super) fn drained(queues: &Queues) -> Result<(), String> {
-    let mut own = queues.queues("/").filter(|queue| layout::is_own(queue.name));
+    let mut own = queues
+        .queues("/")
+        .filter(|queue| layout::is_own(queue.name));
     match own.find(|queue| queue.ready + queue.unacked > 0) {
-        Some(queue) => {
-            Err(format!("{} has {} ready and {} unacknowledged", queue.name, queue.ready, queue.unacked))
-        }
+        Some(queue) => Err(format!(
+            "{} has {} ready and {} unacknowledged",
+            queue.name, queue.ready, queue.unacked
+        )),
         None => Ok(()),
     }
 }

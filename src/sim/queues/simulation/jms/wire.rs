@@ -82,16 +82,27 @@ impl Translator {
     }
 
     fn send(&mut self, command: &str, headers: &[(&str, &str)], body: &[u8]) {
-        let find = |name| headers.iter().find(|(key, _)| *key == name).map(|(_, value)| *value);
+        let find = |name| {
+            headers
+                .iter()
+                .find(|(key, _)| *key == name)
+                .map(|(_, value)| *value)
+        };
         let get = |name| find(name).expect("the script gives this header");
         let number = |text: &str| text.parse::<i32>().expect("the header is a number");
         let address = || get("destination")[1..].replacen('/', "://", 1);
         match command {
             "SEND" => {
                 let mut properties = Fields::new(code::PROPERTIES);
-                properties.set(property::MESSAGE_ID, Value::string(format!("ID:{}", get("number"))));
+                properties.set(
+                    property::MESSAGE_ID,
+                    Value::string(format!("ID:{}", get("number"))),
+                );
                 properties.set(property::TO, Value::string(address()));
-                properties.set(property::GROUP_ID, find("JMSXGroupID").map_or(Value::Null, Value::string));
+                properties.set(
+                    property::GROUP_ID,
+                    find("JMSXGroupID").map_or(Value::Null, Value::string),
+                );
                 let sequence = find("JMSXGroupSeq").map(|text| Value::Uint(number(text) as u32));
                 properties.set(property::GROUP_SEQUENCE, sequence.unwrap_or_default());
                 let own = vec![
@@ -102,23 +113,31 @@ impl Translator {
                 Value::composite(code::HEADER, vec![Value::Bool(true)]).write(&mut payload);
                 properties.into_value().write(&mut payload);
                 Value::described(code::APPLICATION_PROPERTIES, Value::Map(own)).write(&mut payload);
-                Value::described(code::DATA, Value::Binary(body.to_vec().into())).write(&mut payload);
+                Value::described(code::DATA, Value::Binary(body.to_vec().into()))
+                    .write(&mut payload);
                 self.unsent.push_back(payload);
             }
             "SUBSCRIBE" => {
-                let filter =
-                    find("selector").map(|it| ("apache.org:selector-filter:string", Value::string(it)));
-                self.client.attach_receiver(&address(), false, filter.as_slice());
+                let filter = find("selector")
+                    .map(|it| ("apache.org:selector-filter:string", Value::string(it)));
+                self.client
+                    .attach_receiver(&address(), false, filter.as_slice());
                 self.allow(number(get("activemq.prefetchSize")) as u32);
             }
             "ACK" | "NACK" => {
                 let id = number(get("id")) as u32;
-                let outcome = if command == "ACK" { code::ACCEPTED } else { code::REJECTED };
-                self.client.settle(id, id, Value::composite(outcome, Vec::new()));
+                let outcome = if command == "ACK" {
+                    code::ACCEPTED
+                } else {
+                    code::REJECTED
+                };
+                self.client
+                    .settle(id, id, Value::composite(outcome, Vec::new()));
                 self.earned += 1;
                 if id.is_multiple_of(4) {
                     // What the server then takes back must be neither lost nor doubled.
-                    self.client.flow(Some((self.delivery_count, 0)), false, false);
+                    self.client
+                        .flow(Some((self.delivery_count, 0)), false, false);
                 }
             }
             _ => unreachable!("the script has no {command} for AMQP 1.0"),
@@ -127,7 +146,11 @@ impl Translator {
 
     fn allow(&mut self, more: u32) {
         self.limit += more;
-        self.client.flow(Some((self.delivery_count, self.limit - self.delivery_count)), false, false);
+        self.client.flow(
+            Some((self.delivery_count, self.limit - self.delivery_count)),
+            false,
+            false,
+        );
     }
 
     fn take_bytes(&mut self) -> Option<Bytes> {
@@ -138,7 +161,8 @@ impl Translator {
         while (self.limit.wrapping_sub(self.delivery_count) as i32) > 0
             && let Some(payload) = self.unsent.pop_front()
         {
-            self.unsettled.push_back(self.client.transfer(&payload, false, false));
+            self.unsettled
+                .push_back(self.client.transfer(&payload, false, false));
             self.delivery_count = self.delivery_count.wrapping_add(1);
         }
         self.client.take_bytes()
@@ -150,7 +174,10 @@ impl Translator {
         while let Some(incoming) = self.client.pop() {
             match incoming {
                 Incoming::Message(id, payload) => {
-                    assert!(self.delivery_count < self.limit, "a transfer is beyond the link's credit");
+                    assert!(
+                        self.delivery_count < self.limit,
+                        "a transfer is beyond the link's credit"
+                    );
                     self.delivery_count += 1;
                     frames.push(message(id, payload));
                 }
@@ -162,14 +189,23 @@ impl Translator {
 
     fn performative(&mut self, fields: &Fields, frames: &mut Vec<Frame>) {
         let number = |index| fields.number(index).expect("a field is a number");
-        let outcome = || Fields::of(fields.get(4).clone()).ok().flatten().map(|state| state.code);
-        let frame = |command: &'static str| Frame { command: command.into(), ..Frame::default() };
+        let outcome = || {
+            Fields::of(fields.get(4).clone())
+                .ok()
+                .flatten()
+                .map(|state| state.code)
+        };
+        let frame = |command: &'static str| Frame {
+            command: command.into(),
+            ..Frame::default()
+        };
         match fields.code {
             code::SASL_MECHANISMS | code::SASL_OUTCOME | code::OPEN => {}
             code::BEGIN => frames.push(frame("CONNECTED")),
             code::ATTACH => frames.extend((!self.is_producer).then(|| frame("RECEIPT"))),
             code::FLOW => {
-                if let (true, Some(count), Some(credit)) = (self.is_producer, number(5), number(6)) {
+                if let (true, Some(count), Some(credit)) = (self.is_producer, number(5), number(6))
+                {
                     self.limit = count.wrapping_add(credit);
                 }
             }
@@ -177,22 +213,41 @@ impl Translator {
                 let first = number(1).expect("a disposition has a first id");
                 for offset in 0..=number(2).unwrap_or(first).wrapping_sub(first) {
                     let id = first.wrapping_add(offset);
-                    assert_eq!(self.unsettled.pop_front(), Some(id), "outcomes come in order");
+                    assert_eq!(
+                        self.unsettled.pop_front(),
+                        Some(id),
+                        "outcomes come in order"
+                    );
                     frames.push(frame("RECEIPT"));
                 }
             }
-            _ => frames.push(Frame { body: format!("{fields:?}").into(), ..frame("ERROR") }),
+            _ => frames.push(Frame {
+                body: format!("{fields:?}").into(),
+                ..frame("ERROR")
+            }),
         }
     }
 }
 
 fn message(id: u32, payload: Bytes) -> Frame {
     let sections = Sections::read(payload).expect("a message is valid");
-    let message_id = sections.properties.get(property::MESSAGE_ID).as_text().expect("a message has an id");
-    let mut headers = vec![("ack".into(), id.to_string().into()), ("message-id".into(), message_id.clone())];
+    let message_id = sections
+        .properties
+        .get(property::MESSAGE_ID)
+        .as_text()
+        .expect("a message has an id");
+    let mut headers = vec![
+        ("ack".into(), id.to_string().into()),
+        ("message-id".into(), message_id.clone()),
+    ];
     if sections.header.get(header::DELIVERY_COUNT).as_integer() > Some(0) {
         headers.push(("redelivered".into(), "true".into()));
     }
     let body = sections.payload.slice(sections.parts[0].content.clone());
-    Frame { command: "MESSAGE".into(), headers, body, ..Frame::default() }
+    Frame {
+        command: "MESSAGE".into(),
+        headers,
+        body,
+        ..Frame::default()
+    }
 }

@@ -21,18 +21,29 @@ impl Receiver {
     fn attach(h: &mut Harness, queue: &str, filters: &[(&str, Value)]) -> Self {
         let mut client = Amqp1Client::new(4096, 100_000);
         client.attach_receiver(&format!("/queues/{queue}"), false, filters);
-        Self { socket: h.host.connect(h.world.now()), client, delivery_count: 0 }
+        Self {
+            socket: h.host.connect(h.world.now()),
+            client,
+            delivery_count: 0,
+        }
     }
 
     /// The messages that precede the answer.
     fn drain(&mut self, h: &mut Harness, credit: u32) -> Vec<Sections> {
-        self.client.flow(Some((self.delivery_count, credit)), true, false);
+        self.client
+            .flow(Some((self.delivery_count, credit)), true, false);
         self.delivery_count += credit;
-        h.host.send(h.world.now(), self.socket, self.client.take_bytes().unwrap());
+        h.host.send(
+            h.world.now(),
+            self.socket,
+            self.client.take_bytes().unwrap(),
+        );
         let mut messages = Vec::new();
         loop {
             let incoming = h.wait_for("a frame", |h| {
-                self.client.receive(&std::mem::take(&mut h.received.entry(self.socket).or_default().0));
+                self.client.receive(&std::mem::take(
+                    &mut h.received.entry(self.socket).or_default().0,
+                ));
                 self.client.pop()
             });
             match incoming {
@@ -47,7 +58,10 @@ impl Receiver {
     }
 
     fn drain_numbers(&mut self, h: &mut Harness, credit: u32) -> Vec<u64> {
-        self.drain(h, credit).iter().map(|it| number_of(&it.payload[it.parts[0].content.clone()])).collect()
+        self.drain(h, credit)
+            .iter()
+            .map(|it| number_of(&it.payload[it.parts[0].content.clone()]))
+            .collect()
     }
 }
 
@@ -55,7 +69,10 @@ fn declare(h: &mut Harness, queue: &str, kind: &str) -> SocketId {
     let socket = h.connect();
     h.call(
         socket,
-        declare_queue(queue, Table::from_iter([("x-queue-type", tabmq_queues::Value::text(kind))])),
+        declare_queue(
+            queue,
+            Table::from_iter([("x-queue-type", tabmq_queues::Value::text(kind))]),
+        ),
     );
     h.call(socket, confirm_select());
     socket
@@ -98,17 +115,27 @@ fn a_drain_ends_after_a_filter_has_passed_over_each_partition_of_a_long_stream()
     for (wanted, expected) in [("no", vec![]), ("yes", vec![9999])] {
         let properties = Value::Map(vec![(Value::string("last"), Value::string(wanted))]);
         let filters = [first(), ("amqp:application-properties-filter", properties)];
-        assert_eq!(Receiver::attach(h, "t", &filters).drain_numbers(h, 100), expected);
+        assert_eq!(
+            Receiver::attach(h, "t", &filters).drain_numbers(h, 100),
+            expected
+        );
     }
 }
 
 #[test]
 fn a_standby_has_the_failures_and_annotations() {
-    let configs = [("offsets.topic.num.partitions", "1"), ("offsets.topic.replication.factor", "1")];
+    let configs = [
+        ("offsets.topic.num.partitions", "1"),
+        ("offsets.topic.replication.factor", "1"),
+    ];
     let h = &mut Harness::without_server(1, 1, &configs);
-    let active = h.host.start_sharing(&mut h.world, Sharing::new(false, 6 * SECOND));
+    let active = h
+        .host
+        .start_sharing(&mut h.world, Sharing::new(false, 6 * SECOND));
     wait_for_state(h, active, State::Running);
-    let standby = h.host.start_sharing(&mut h.world, Sharing::new(true, 6 * SECOND));
+    let standby = h
+        .host
+        .start_sharing(&mut h.world, Sharing::new(true, 6 * SECOND));
     h.host.route_to(active);
     let socket = declare(h, "q", "quorum");
     publish(h, socket, 0..1, 1);
@@ -116,16 +143,28 @@ fn a_standby_has_the_failures_and_annotations() {
     let mut receiver = Receiver::attach(h, "q", &[]);
     assert_eq!(receiver.drain_numbers(h, 1), [0]);
     let annotations = Value::Map(vec![(Value::symbol("x-opt-why"), Value::string("busy"))]);
-    let modified = Value::composite(code::MODIFIED, vec![Value::Bool(true), Value::Null, annotations]);
+    let modified = Value::composite(
+        code::MODIFIED,
+        vec![Value::Bool(true), Value::Null, annotations],
+    );
     receiver.client.settle(0, 0, modified);
     receiver.drain(h, 0);
     h.run_until("it is committed", |h| {
-        h.host.server(active).unwrap().queues().unwrap().uncommitted_bytes() == 0
+        h.host
+            .server(active)
+            .unwrap()
+            .queues()
+            .unwrap()
+            .uncommitted_bytes()
+            == 0
     });
     h.host.kill(&mut h.world, active);
     wait_for_state(h, standby, State::Running);
     h.host.route_to(standby);
     let message = Receiver::attach(h, "q", &[]).drain(h, 1).remove(0);
     assert_eq!(message.header.number(header::DELIVERY_COUNT), Ok(Some(1)));
-    assert_eq!(message.annotations.get("x-opt-why"), Some(&Value::string("busy")));
+    assert_eq!(
+        message.annotations.get("x-opt-why"),
+        Some(&Value::string("busy"))
+    );
 }

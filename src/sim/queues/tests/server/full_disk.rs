@@ -29,11 +29,19 @@ fn consumers_empty_the_queues_and_publishers_go_on() {
     publish(&mut h, socket, BACKLOG..BACKLOG + 1, 10_000);
     wait_for_state(&mut h, server, State::Blocked("diskFull"));
     publish(&mut h, socket, BACKLOG + 1..BACKLOG + 2, 10_000);
-    let blocked = h.next(socket, "connection.blocked", |one| one.channel == 0).method;
-    assert_eq!(blocked, Method::ConnectionBlocked { reason: "low on disk".into() });
+    let blocked = h
+        .next(socket, "connection.blocked", |one| one.channel == 0)
+        .method;
+    assert_eq!(
+        blocked,
+        Method::ConnectionBlocked {
+            reason: "low on disk".into()
+        }
+    );
     assert_eq!(work_off(&mut h, BACKLOG + 2), all(0..BACKLOG + 2));
     assert_eq!(
-        h.next(socket, "connection.unblocked", |one| one.channel == 0).method,
+        h.next(socket, "connection.unblocked", |one| one.channel == 0)
+            .method,
         Method::ConnectionUnblocked
     );
     assert!(h.confirmed(socket, BACKLOG + 2));
@@ -67,7 +75,9 @@ fn consumers_also_free_a_disk_that_only_the_followers_have_found_full() {
     }
     // More than their reserves hold.
     publish(&mut h, socket, BACKLOG..BACKLOG + 1, 100_000);
-    h.run_until("publishers are blocked", |h| matches!(h.state_of(server), State::Blocked(_)));
+    h.run_until("publishers are blocked", |h| {
+        matches!(h.state_of(server), State::Blocked(_))
+    });
     assert_eq!(work_off(&mut h, BACKLOG), all(0..BACKLOG));
     h.run_until("the leader's log shrinks", |h| journal_log(h).1 < 5_000_000);
     h.set_disks_full(false);
@@ -85,7 +95,12 @@ fn a_server_that_could_not_fence_ends_and_changes_nothing_if_its_predecessor_wri
     let cleaner = h.connect();
     h.send(
         cleaner,
-        Method::QueueDelete { queue: "q".into(), if_unused: false, if_empty: true, nowait: false },
+        Method::QueueDelete {
+            queue: "q".into(),
+            if_unused: false,
+            if_empty: true,
+            nowait: false,
+        },
     );
     h.run_for(SECOND);
     h.host.set_paused(second, true);
@@ -116,8 +131,16 @@ fn a_successor_applies_the_acks_that_its_predecessor_stores_on_a_full_disk() {
     assert_eq!(number_of(&held.message.body), 1);
     let ready = count(&h, "q");
     tags.into_iter().for_each(|tag| h.send(early, ack(tag)));
-    h.run_until("the ready message is removed", |h| count(h, "q") == ready - 1);
-    h.send(late, Method::BasicReject { delivery_tag: held.tag, requeue: true });
+    h.run_until("the ready message is removed", |h| {
+        count(h, "q") == ready - 1
+    });
+    h.send(
+        late,
+        Method::BasicReject {
+            delivery_tag: held.tag,
+            requeue: true,
+        },
+    );
     assert_eq!(number_of(&h.next_delivery(late).message.body), 3);
 }
 
@@ -129,7 +152,14 @@ fn fill(h: &mut Harness, size: usize, is_old: fn(u64) -> bool) -> (SocketId, u64
     h.call(socket, declare_queue("old", Table::default()));
     let total = (QUOTA / 4 * 5 / (size + 70)) as u64;
     for number in 0..total {
-        h.publish(socket, &message("", if is_old(number) { "old" } else { "q" }, body(number, size)));
+        h.publish(
+            socket,
+            &message(
+                "",
+                if is_old(number) { "old" } else { "q" },
+                body(number, size),
+            ),
+        );
     }
     wait_for_state(h, server, State::Blocked("diskFull"));
     h.peer(socket).received.clear();
@@ -164,7 +194,10 @@ fn acks_or_a_purge_free_the_disk_whatever_old_messages_remain() {
         h.run_for(SECOND);
         h.restart_server();
         let socket = h.connect();
-        assert_eq!(Vec::from_iter(h.drain(socket, "old").iter().map(|body| number_of(body))), old);
+        assert_eq!(
+            Vec::from_iter(h.drain(socket, "old").iter().map(|body| number_of(body))),
+            old
+        );
         assert_eq!(count(&h, "q"), 0);
     }
 }
@@ -176,13 +209,19 @@ fn a_purge_frees_the_disk_also_of_tiny_and_of_large_messages() {
         let mut h = with_quota(5, 1);
         let (socket, total) = fill(&mut h, size, |number| number % 1000 == 0);
         let cleaner = h.connect();
-        assert!(matches!(h.call(cleaner, purge("q")), Method::QueuePurgeOk { .. }));
+        assert!(matches!(
+            h.call(cleaner, purge("q")),
+            Method::QueuePurgeOk { .. }
+        ));
         publish(&mut h, socket, 0..1, size);
         h.run_until("all is stored", |h| {
             count(h, "q") == 1 && h.host.queues().unwrap().uncommitted_bytes() == 0
         });
         h.restart_server();
-        assert_eq!((count(&h, "old"), count(&h, "q")), (total.div_ceil(1000), 1));
+        assert_eq!(
+            (count(&h, "old"), count(&h, "q")),
+            (total.div_ceil(1000), 1)
+        );
     }
 }
 
@@ -215,8 +254,7 @@ fn acks_are_stored_while_the_disk_stays_full() {
 #[test]
 fn a_dead_letter_that_a_full_disk_refuses_keeps_its_message() {
     let mut h = with_quota(7, 1);
-    let policy =
-        r#"{"pattern":"^q$","definition":{"dead-letter-exchange":"","dead-letter-routing-key":"old"}}"#;
+    let policy = r#"{"pattern":"^q$","definition":{"dead-letter-exchange":"","dead-letter-routing-key":"old"}}"#;
     assert_eq!(h.api("PUT", "/api/policies/%2F/dead", policy).0, 201);
     fill(&mut h, 1000, |number| number == 0);
     let worker = h.connect();

@@ -19,7 +19,14 @@ fn a_selector_reads_through_a_backlog_that_has_left_memory_while_others_are_serv
     producer.send(h, "q", &[("kind", "rare")], "found");
     producer.disconnect(h);
     let mut rare = Stomp::reading(h, "q", &[("selector", "kind = 'rare'")]);
-    let mut usual = Stomp::reading(h, "q", &[("selector", "kind = 'usual'"), ("activemq.prefetchSize", "1")]);
+    let mut usual = Stomp::reading(
+        h,
+        "q",
+        &[
+            ("selector", "kind = 'usual'"),
+            ("activemq.prefetchSize", "1"),
+        ],
+    );
     let mut served = 0;
     let found = loop {
         served += usize::from(usual.take(h) == filling);
@@ -30,7 +37,10 @@ fn a_selector_reads_through_a_backlog_that_has_left_memory_while_others_are_serv
     };
     assert_eq!(found.body, "found");
     // It has given way.
-    assert!((1000..10_000).contains(&served), "{served} were served meanwhile");
+    assert!(
+        (1000..10_000).contains(&served),
+        "{served} were served meanwhile"
+    );
     // It does not begin again at the head for the next one.
     let (mut producer, sent_at) = (Stomp::connect(h), h.world.now());
     producer.send(h, "q", &[("kind", "rare")], "next");
@@ -57,9 +67,17 @@ fn a_cron_entry_fires_each_time_with_its_repetitions_also_after_a_restart() {
     let h = &mut Harness::new(3, 1);
     h.patience = Duration::from_secs(200);
     let mut producer = Stomp::connect(h);
-    let repeats =
-        [("AMQ_SCHEDULED_DELAY", "1000"), ("AMQ_SCHEDULED_PERIOD", "2000"), ("AMQ_SCHEDULED_REPEAT", "1")];
-    producer.send(h, "q", &[&repeats[..], &[("AMQ_SCHEDULED_CRON", "* * * * *")]].concat(), "tick");
+    let repeats = [
+        ("AMQ_SCHEDULED_DELAY", "1000"),
+        ("AMQ_SCHEDULED_PERIOD", "2000"),
+        ("AMQ_SCHEDULED_REPEAT", "1"),
+    ];
+    producer.send(
+        h,
+        "q",
+        &[&repeats[..], &[("AMQ_SCHEDULED_CRON", "* * * * *")]].concat(),
+        "tick",
+    );
     producer.disconnect(h);
     let mut seconds = Vec::new();
     for _ in 0..2 {
@@ -75,7 +93,15 @@ fn a_cron_entry_fires_each_time_with_its_repetitions_also_after_a_restart() {
 fn on_a_full_disk_receipts_wait_and_consumers_go_on() {
     let h = &mut Harness::new(4, 3);
     let mut producer = Stomp::connect(h);
-    assert_eq!(producer.call(h, "SEND", &[("destination", "q"), ("persistent", "true")], "old"), None);
+    assert_eq!(
+        producer.call(
+            h,
+            "SEND",
+            &[("destination", "q"), ("persistent", "true")],
+            "old"
+        ),
+        None
+    );
     h.set_disks_full(true);
     for body in ["fills", "waits"] {
         producer.send(h, "q", &[("receipt", body)], body);
@@ -84,7 +110,8 @@ fn on_a_full_disk_receipts_wait_and_consumers_go_on() {
     let mut consumer = Stomp::reading(h, "q", &[]);
     assert_eq!(consumer.take(h), "old");
     assert!(
-        std::iter::from_fn(|| producer.poll(h)).all(|frame| frame.text("receipt-id").unwrap() == "fills")
+        std::iter::from_fn(|| producer.poll(h))
+            .all(|frame| frame.text("receipt-id").unwrap() == "fills")
     );
     h.set_disks_full(false);
     assert_eq!([consumer.take(h), consumer.take(h)], ["fills", "waits"]);
@@ -110,13 +137,25 @@ fn a_queue_of_amqp_keeps_its_dead_letter_exchange_and_its_length_limit() {
     let h = &mut Harness::new(6, 1);
     let arguments = r#"{"x-dead-letter-exchange":"","x-dead-letter-routing-key":"dead","x-max-length":1,"x-overflow":"reject-publish"}"#;
     assert_eq!(
-        h.api("PUT", "/api/queues/%2F/q", &format!(r#"{{"durable":true,"arguments":{arguments}}}"#)).0,
+        h.api(
+            "PUT",
+            "/api/queues/%2F/q",
+            &format!(r#"{{"durable":true,"arguments":{arguments}}}"#)
+        )
+        .0,
         201
     );
-    assert_eq!(h.api("PUT", "/api/queues/%2F/dead", r#"{"durable":true}"#).0, 201);
+    assert_eq!(
+        h.api("PUT", "/api/queues/%2F/dead", r#"{"durable":true}"#)
+            .0,
+        201
+    );
     let mut producer = Stomp::connect(h);
     let errors = ["a", "b"].map(|body| producer.call(h, "SEND", &[("destination", "q")], body));
-    assert!(errors[0].is_none() && errors[1].as_ref().unwrap().contains("length limit"), "{errors:?}");
+    assert!(
+        errors[0].is_none() && errors[1].as_ref().unwrap().contains("length limit"),
+        "{errors:?}"
+    );
     let mut consumer = Stomp::reading(h, "q", &[]);
     let ack = consumer.next(h).text("ack").unwrap();
     assert_eq!(consumer.call(h, "NACK", &[("id", &ack)], ""), None);
@@ -124,7 +163,9 @@ fn a_queue_of_amqp_keeps_its_dead_letter_exchange_and_its_length_limit() {
     assert_eq!(h.drain(amqp, "dead"), ["a"]);
     // A consumer makes its queue again.
     assert_eq!(h.api("DELETE", "/api/queues/%2F/q", "").0, 204);
-    h.run_until("the queue is there", |h| h.host.queues().unwrap().queue("/", "q").is_some());
+    h.run_until("the queue is there", |h| {
+        h.host.queues().unwrap().queue("/", "q").is_some()
+    });
     h.publish(amqp, &methods::message("", "q", "again"));
     assert_eq!(consumer.take(h), "again");
 }
@@ -150,10 +191,16 @@ fn a_commit_or_a_composite_that_a_length_limit_refuses_changes_nothing() {
         let error = worker.call(h, "COMMIT", &[("transaction", "t")], "");
         assert_eq!(error.is_none(), fits, "{error:?}");
         let unacked = h.host.queues().unwrap().queue("/", "in").unwrap().unacked;
-        assert_eq!((unacked, ready(h, "short")), if fits { (0, 2) } else { (1, 0) });
+        assert_eq!(
+            (unacked, ready(h, "short")),
+            if fits { (0, 2) } else { (1, 0) }
+        );
     }
     assert!(
-        producer.call(h, "SEND", &[("destination", "other,short")], "m").unwrap().contains("length limit")
+        producer
+            .call(h, "SEND", &[("destination", "other,short")], "m")
+            .unwrap()
+            .contains("length limit")
     );
     assert_eq!(ready(h, "other"), 0);
 }
@@ -166,24 +213,42 @@ fn a_scheduled_message_waits_for_room_in_its_queue() {
         producer.send(h, "short", &[("AMQ_SCHEDULED_DELAY", "50")], body);
     }
     h.run_for(Duration::from_secs(5));
-    assert_eq!((ready(h, "short"), h.host.queues().unwrap().scheduled().count()), (2, 2));
+    assert_eq!(
+        (
+            ready(h, "short"),
+            h.host.queues().unwrap().scheduled().count()
+        ),
+        (2, 2)
+    );
     let mut consumer = Stomp::reading(h, "short", &[]);
     assert_eq!([(); 4].map(|()| consumer.take(h)), ["a", "b", "c", "d"]);
 }
 
 #[test]
-fn a_schedule_that_repeats_for_ever_stops_when_memory_and_disk_are_full_and_goes_on_after_a_purge() {
+fn a_schedule_that_repeats_for_ever_stops_when_memory_and_disk_are_full_and_goes_on_after_a_purge()
+{
     let h = &mut Harness::without_server(9, 1, &[]);
     h.host.cache_bytes = 1 << 20;
     h.start_server();
     let ids = h.world.ids();
     set_quotas(h, &ids, 10 << 20);
-    let endless = [("destination", "q"), ("AMQ_SCHEDULED_PERIOD", "100"), ("AMQ_SCHEDULED_REPEAT", "-1")];
-    assert_eq!(Stomp::connect(h).call(h, "SEND", &endless, &"x".repeat(1 << 19)), None);
+    let endless = [
+        ("destination", "q"),
+        ("AMQ_SCHEDULED_PERIOD", "100"),
+        ("AMQ_SCHEDULED_REPEAT", "-1"),
+    ];
+    assert_eq!(
+        Stomp::connect(h).call(h, "SEND", &endless, &"x".repeat(1 << 19)),
+        None
+    );
     h.run_for(Duration::from_secs(20));
     let stopped_at = ready(h, "q");
     h.run_for(Duration::from_secs(20));
-    assert!(stopped_at > 16 && ready(h, "q") == stopped_at, "{stopped_at}, and then {}", ready(h, "q"));
+    assert!(
+        stopped_at > 16 && ready(h, "q") == stopped_at,
+        "{stopped_at}, and then {}",
+        ready(h, "q")
+    );
     assert_eq!(h.api("DELETE", "/api/queues/%2F/q/contents", "").0, 204);
     h.run_until("it goes on", |h| ready(h, "q") > 0);
 }
@@ -191,7 +256,10 @@ fn a_schedule_that_repeats_for_ever_stops_when_memory_and_disk_are_full_and_goes
 #[test]
 fn a_message_that_comes_back_reaches_a_selector_that_has_looked_beyond_it() {
     let h = &mut Harness::new(10, 1);
-    let (mut producer, mut first) = (Stomp::connect(h), Stomp::reading(h, "q", &[("selector", "n = 1")]));
+    let (mut producer, mut first) = (
+        Stomp::connect(h),
+        Stomp::reading(h, "q", &[("selector", "n = 1")]),
+    );
     producer.send(h, "q", &[("n", "1")], "held");
     first.next(h);
     let mut second = Stomp::reading(h, "q", &[("selector", "n <> 2")]);
@@ -209,8 +277,11 @@ fn a_sender_whose_messages_keep_a_topics_selector_busy_gives_way_to_others() {
     for is_amqp in [false, true] {
         let h = &mut Harness::new(11, 1);
         let mut costly = Stomp::reading(h, "/topic/t", &[("selector", &selector)]);
-        let (mut other, mut stomp, amqp) =
-            (Stomp::reading(h, "/topic/u", &[]), Stomp::connect(h), h.connect());
+        let (mut other, mut stomp, amqp) = (
+            Stomp::reading(h, "/topic/u", &[]),
+            Stomp::connect(h),
+            h.connect(),
+        );
         for text in std::iter::repeat_n(text.clone(), SENT).chain([format!("{text}b")]) {
             if is_amqp {
                 let mut message = methods::message("amq.topic", "t", "last");
@@ -224,6 +295,9 @@ fn a_sender_whose_messages_keep_a_topics_selector_busy_gives_way_to_others() {
         assert_eq!(other.take(h), "served");
         let steps_meanwhile = h.host.queues().unwrap().filter_steps();
         assert_eq!(costly.take(h), "last");
-        assert!(steps_meanwhile < h.host.queues().unwrap().filter_steps() / 4, "AMQP: {is_amqp}");
+        assert!(
+            steps_meanwhile < h.host.queues().unwrap().filter_steps() / 4,
+            "AMQP: {is_amqp}"
+        );
     }
 }

@@ -22,7 +22,10 @@ fn start(cache_bytes: usize) -> Harness {
 
     h.world.set_latencies(
         Duration::ZERO,
-        Latencies { network_max: Duration::ZERO, storage_max: Duration::ZERO },
+        Latencies {
+            network_max: Duration::ZERO,
+            storage_max: Duration::ZERO,
+        },
     );
     h.run_for(SECOND);
     h
@@ -36,7 +39,10 @@ struct Jobs {
 
 impl Jobs {
     fn open(h: &mut Harness, name: &str) -> Self {
-        let mut jobs = Self { socket: h.host.connect_jobs(h.world.now()), last_call: 0 };
+        let mut jobs = Self {
+            socket: h.host.connect_jobs(h.world.now()),
+            last_call: 0,
+        };
         jobs.call(h, json!({ "op": "open", "version": 3, "name": name }));
         jobs
     }
@@ -59,7 +65,10 @@ impl Jobs {
     }
 
     fn wait_for_reply(&self, h: &mut Harness) {
-        self.wait_for(h, json!({ "type": "reply", "call": self.last_call, "ok": true }));
+        self.wait_for(
+            h,
+            json!({ "type": "reply", "call": self.last_call, "ok": true }),
+        );
     }
 
     /// Skips all other responses.
@@ -82,7 +91,10 @@ impl Jobs {
     fn add_delayed(&mut self, h: &mut Harness, count: u64) {
         for number in 0..count {
             let delay = 600_000 + 10 * (number * 7919 % count);
-            self.send(h, json!({ "op": "add", "id": number.to_string(), "delay": delay }));
+            self.send(
+                h,
+                json!({ "op": "add", "id": number.to_string(), "delay": delay }),
+            );
         }
         self.wait_for_reply(h);
     }
@@ -171,7 +183,9 @@ fn an_add_costs_nothing_for_the_idle_workers_of_other_names() {
         let mut jobs = Jobs::open(&mut h, "mail");
         h.run_for(SECOND);
 
-        cost_of(|| (0..50).for_each(|id| jobs.call(&mut h, json!({ "op": "add", "id": id.to_string() }))))
+        cost_of(|| {
+            (0..50).for_each(|id| jobs.call(&mut h, json!({ "op": "add", "id": id.to_string() })))
+        })
     });
     assert!(many <= few + few / 10, "{few} and {many}");
 }

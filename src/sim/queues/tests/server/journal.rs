@@ -33,17 +33,32 @@ fn a_journal_with_retention_is_refused() {
     let mut h = Harness::without_server(1, 1, &[]);
     create_topic(&mut h, JOURNAL_TOPIC, 1, &[("retention.ms", "60000")]);
     let server = h.start_server();
-    assert!(matches!(h.state_of(server), State::Failed(reason) if reason.contains("retention.ms=60000")));
+    assert!(
+        matches!(h.state_of(server), State::Failed(reason) if reason.contains("retention.ms=60000"))
+    );
 }
 
 #[test]
 fn a_journal_that_takes_only_small_batches_gets_a_warning() {
     let mut h = Harness::without_server(1, 1, &[]);
-    create_topic(&mut h, JOURNAL_TOPIC, 1, &[("cleanup.policy", "compact"), ("max.message.bytes", "262144")]);
+    create_topic(
+        &mut h,
+        JOURNAL_TOPIC,
+        1,
+        &[
+            ("cleanup.policy", "compact"),
+            ("max.message.bytes", "262144"),
+        ],
+    );
     let server = h.start_server();
     assert_eq!(h.state_of(server), State::Running);
     let mut server = h.host.server(server).unwrap().clone();
-    assert!(server.pop_warning().unwrap().contains("max.message.bytes=262144"));
+    assert!(
+        server
+            .pop_warning()
+            .unwrap()
+            .contains("max.message.bytes=262144")
+    );
 }
 
 #[test]
@@ -112,12 +127,20 @@ fn a_killed_server_loses_no_confirmed_message_and_no_stored_ack() {
 fn the_journal_is_unavailable_without_a_majority_and_then_goes_on() {
     let mut h = Harness::new(3, 3);
     let (server, socket) = (h.host.newest(), publisher(&mut h));
-    [1, 2].into_iter().for_each(|id| h.world.crash(BrokerId(id)));
+    [1, 2]
+        .into_iter()
+        .for_each(|id| h.world.crash(BrokerId(id)));
     publish(&mut h, socket, 0..10, 100);
     wait_for_state(&mut h, server, State::Blocked("unavailable"));
-    assert_eq!(h.api("PUT", "/api/queues/%2F/late", r#"{"durable":true}"#).0, 503);
+    assert_eq!(
+        h.api("PUT", "/api/queues/%2F/late", r#"{"durable":true}"#)
+            .0,
+        503
+    );
     assert!(h.peer(socket).received.is_empty(), "nothing is confirmed");
-    [1, 2].into_iter().for_each(|id| h.world.start(BrokerId(id)));
+    [1, 2]
+        .into_iter()
+        .for_each(|id| h.world.start(BrokerId(id)));
     assert!(h.confirmed(socket, 10));
     wait_for_state(&mut h, server, State::Running);
     assert_eq!(drain(&mut h), all(0..10));
@@ -126,7 +149,10 @@ fn the_journal_is_unavailable_without_a_majority_and_then_goes_on() {
 #[test]
 fn a_fenced_server_confirms_nothing() {
     // Brokers that forget producers after a second no longer refuse the first server.
-    let forgetful = [("producer.id.expiration.ms", "1000"), ("log.retention.check.interval.ms", "100")];
+    let forgetful = [
+        ("producer.id.expiration.ms", "1000"),
+        ("log.retention.check.interval.ms", "100"),
+    ];
     for (configs, pause) in [(&[][..], 0), (&forgetful[..], 3), (&forgetful[..], 40)] {
         let mut h = Harness::without_server(4, 3, configs);
         let first = h.start_server();
@@ -140,7 +166,12 @@ fn a_fenced_server_confirms_nothing() {
         h.host.set_paused(first, false);
         wait_for_state(&mut h, first, State::Fenced);
         h.run_until("the socket closes", |h| h.peer(socket).is_closed);
-        assert!(!h.peer(socket).received.iter().any(|one| matches!(one.method, Method::BasicAck { .. })));
+        assert!(
+            !h.peer(socket)
+                .received
+                .iter()
+                .any(|one| matches!(one.method, Method::BasicAck { .. }))
+        );
         assert_eq!(drain(&mut h), [0]);
         assert_eq!(h.state_of(second), State::Running);
     }
@@ -157,7 +188,10 @@ fn an_idle_server_notices_its_successor() {
 
 #[test]
 fn a_server_goes_on_when_the_brokers_have_forgotten_it() {
-    let configs = [("producer.id.expiration.ms", "1000"), ("log.retention.check.interval.ms", "100")];
+    let configs = [
+        ("producer.id.expiration.ms", "1000"),
+        ("log.retention.check.interval.ms", "100"),
+    ];
     let mut h = Harness::without_server(6, 3, &configs);
     h.start_server();
     let socket = publisher(&mut h);
@@ -183,7 +217,10 @@ fn a_server_ends_when_its_journal_is_deleted_or_replaced() {
         publish(&mut h, socket, 0..1, 1);
         h.host.set_paused(server, false);
         wait_for_state(&mut h, server, State::Fenced);
-        assert!(!is_replaced || h.records(JOURNAL_TOPIC, 0).is_empty(), "the new topic is not written to");
+        assert!(
+            !is_replaced || h.records(JOURNAL_TOPIC, 0).is_empty(),
+            "the new topic is not written to"
+        );
         h.start_server();
         assert_eq!(h.api("GET", "/api/queues/%2F/q", "").0, 404);
     }
@@ -213,8 +250,9 @@ fn bodies_are_read_again_with_a_tiny_cache() {
     publish(&mut h, socket, 501..600, 10);
     assert!(h.confirmed(socket, 600));
     h.world.crash(h.leader(JOURNAL_TOPIC, 0).unwrap());
-    let taken: Vec<u64> =
-        (0..50).map(|_| number_of(&h.get(socket, "q", true).unwrap().message.body)).collect();
+    let taken: Vec<u64> = (0..50)
+        .map(|_| number_of(&h.get(socket, "q", true).unwrap().message.body))
+        .collect();
     assert_eq!(taken, all(0..50));
     h.run_for(SECOND);
     h.restart_server();
@@ -225,7 +263,10 @@ fn bodies_are_read_again_with_a_tiny_cache() {
 fn no_ack_is_lost_when_compaction_overtakes_a_load() {
     let mut h = Harness::without_server(10, 1, &[("log.cleaner.backoff.ms", "100")]);
     h.start_server();
-    configure_journal(&mut h, &[("cleanup.policy", "delete"), ("segment.bytes", "1048576")]);
+    configure_journal(
+        &mut h,
+        &[("cleanup.policy", "delete"), ("segment.bytes", "1048576")],
+    );
     let socket = publisher(&mut h);
     // The first message stays, so that nothing is trimmed. The acks are beyond the first Fetch of a load.
     publish(&mut h, socket, 0..600, 10_000);
@@ -235,7 +276,13 @@ fn no_ack_is_lost_when_compaction_overtakes_a_load() {
     publish(&mut h, socket, 600..800, 10_000);
     assert!(h.confirmed(socket, 800));
     h.kill_server();
-    configure_journal(&mut h, &[("delete.retention.ms", "1000"), ("min.compaction.lag.ms", "0")]);
+    configure_journal(
+        &mut h,
+        &[
+            ("delete.retention.ms", "1000"),
+            ("min.compaction.lag.ms", "0"),
+        ],
+    );
     h.world.set_latencies(SECOND / 50, Latencies::default());
     // Each pause of the server comes at another point of its load.
     for steps in 10..26 {
@@ -243,13 +290,20 @@ fn no_ack_is_lost_when_compaction_overtakes_a_load() {
         let server = h.host.start(&mut h.world);
         h.run_for(SECOND / 25 * steps);
         h.host.set_paused(server, true);
-        let eager =
-            [("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0"), ("segment.ms", "500")];
+        let eager = [
+            ("cleanup.policy", "compact"),
+            ("min.cleanable.dirty.ratio", "0"),
+            ("segment.ms", "500"),
+        ];
         configure_journal(&mut h, &eager);
         h.run_for(5 * SECOND);
         h.host.set_paused(server, false);
         wait_for_state(&mut h, server, State::Running);
-        assert_eq!(h.api("GET", "/api/queues/%2F/q", "").1["messages"], 701, "after {steps} steps");
+        assert_eq!(
+            h.api("GET", "/api/queues/%2F/q", "").1["messages"],
+            701,
+            "after {steps} steps"
+        );
     }
 }
 
@@ -258,7 +312,11 @@ fn a_server_whose_journal_was_trimmed_by_another_hand_still_starts() {
     let mut h = Harness::new(11, 1);
     publisher(&mut h);
     h.kill_server();
-    h.admin(AdminCall::DeleteRecords { topic: JOURNAL_TOPIC.to_owned(), partitions: vec![(0, -1)] }).unwrap();
+    h.admin(AdminCall::DeleteRecords {
+        topic: JOURNAL_TOPIC.to_owned(),
+        partitions: vec![(0, -1)],
+    })
+    .unwrap();
     let server = h.start_server();
     assert_eq!(h.state_of(server), State::Running);
 }
@@ -278,16 +336,25 @@ fn a_confirm_costs_one_write_and_acks_share_it() {
             .log(&TopicPartition::new(JOURNAL_TOPIC, 0))
             .unwrap();
         let storage = h.world.storage(BrokerId(1)).unwrap();
-        batches(&tabmq_sim::invariants::read(log, storage, log.log_start_offset(), log.log_end_offset()))
-            .count()
+        batches(&tabmq_sim::invariants::read(
+            log,
+            storage,
+            log.log_start_offset(),
+            log.log_end_offset(),
+        ))
+        .count()
     };
-    h.world.set_latencies(Duration::from_millis(5), Latencies::default());
+    h.world
+        .set_latencies(Duration::from_millis(5), Latencies::default());
     let before = writes(&h);
     for number in 0..20 {
         publish(&mut h, socket, number..number + 1, 10);
         let sent_at = h.world.now();
         assert!(h.confirmed(socket, number + 1));
-        assert_eq!(h.records(JOURNAL_TOPIC, 0).last().unwrap().timestamp, sent_at.as_timestamp());
+        assert_eq!(
+            h.records(JOURNAL_TOPIC, 0).last().unwrap().timestamp,
+            sent_at.as_timestamp()
+        );
         let tag = h.next_delivery(socket).tag;
         h.send(socket, ack(tag));
         h.run_for(Duration::from_millis(1));
@@ -301,10 +368,23 @@ fn a_shutdown_commits_what_was_received() {
     h.host.latency_spread = Duration::ZERO;
     let (server, socket) = (h.host.newest(), publisher(&mut h));
     publish(&mut h, socket, 0..50, 10);
-    h.run_until("the server has the messages", |h| h.host.queues().unwrap().uncommitted_bytes() > 0);
+    h.run_until("the server has the messages", |h| {
+        h.host.queues().unwrap().uncommitted_bytes() > 0
+    });
     h.host.shut_down(server);
-    let close = h.next(socket, "connection.close", |one| one.channel == 0).method;
-    assert!(matches!(close, Method::ConnectionClose { reply_code: 320, .. }), "{close:?}");
+    let close = h
+        .next(socket, "connection.close", |one| one.channel == 0)
+        .method;
+    assert!(
+        matches!(
+            close,
+            Method::ConnectionClose {
+                reply_code: 320,
+                ..
+            }
+        ),
+        "{close:?}"
+    );
     wait_for_state(&mut h, server, State::Stopped);
     h.start_server();
     assert_eq!(drain(&mut h), all(0..50));
@@ -312,7 +392,8 @@ fn a_shutdown_commits_what_was_received() {
 
 #[test]
 fn a_server_says_why_it_gets_no_transactional_id() {
-    let mut h = Harness::without_server(20, 1, &[("transaction.state.log.replication.factor", "3")]);
+    let mut h =
+        Harness::without_server(20, 1, &[("transaction.state.log.replication.factor", "3")]);
     let id = h.host.start(&mut h.world);
     let obstacle = h.wait_for("a reason", |h| h.host.server(id)?.obstacle());
     assert!(
@@ -326,15 +407,26 @@ fn a_server_loads_a_new_journal_and_an_existing_one_without_waiting_for_a_timer(
     for brokers in [1, 3] {
         let mut h = Harness::without_server(1, brokers, &[]);
         // Without latencies, only a timer can make virtual time pass.
-        let none = Latencies { network_max: Duration::ZERO, storage_max: Duration::ZERO };
+        let none = Latencies {
+            network_max: Duration::ZERO,
+            storage_max: Duration::ZERO,
+        };
         h.world.set_latencies(Duration::ZERO, none);
         h.run_for(SECOND);
         let before = h.world.now();
 
         let first = h.start_server();
-        assert_eq!((h.state_of(first), h.world.now()), (State::Running, before), "{brokers} brokers");
+        assert_eq!(
+            (h.state_of(first), h.world.now()),
+            (State::Running, before),
+            "{brokers} brokers"
+        );
 
         let second = h.restart_server();
-        assert_eq!((h.state_of(second), h.world.now()), (State::Running, before), "{brokers} brokers");
+        assert_eq!(
+            (h.state_of(second), h.world.now()),
+            (State::Running, before),
+            "{brokers} brokers"
+        );
     }
 }

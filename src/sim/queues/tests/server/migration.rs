@@ -31,35 +31,61 @@ fn the_index_has_the_servers_queues_and_topics() {
     let new = index(&mut h);
     assert!(new.has_only_defaults() && !new.is_newer);
     let mut other = h.clone();
-    put(&mut other, "/api/users/guest", r#"{"password":"other","tags":"administrator"}"#);
+    put(
+        &mut other,
+        "/api/users/guest",
+        r#"{"password":"other","tags":"administrator"}"#,
+    );
     assert!(!index(&mut other).has_only_defaults());
 
     put(&mut h, "/api/vhosts/shop", "{}");
-    put(&mut h, "/api/permissions/shop/guest", r#"{"configure":".*","write":".*","read":".*"}"#);
+    put(
+        &mut h,
+        "/api/permissions/shop/guest",
+        r#"{"configure":".*","write":".*","read":".*"}"#,
+    );
     let stream = r#"{"durable":true,"arguments":{"a":[1,{"b":2.5}],"c":true,"d":7,"x-queue-type":"stream"}}"#;
     for path in ["%2F/events", "%2F/caf%C3%A9%20au%20lait", "shop/events"] {
         put(&mut h, &format!("/api/queues/{path}"), stream);
     }
-    put(&mut h, "/api/queues/%2F/work", r#"{"durable":true,"arguments":{"x-kafka-topic":"events"}}"#);
-    let delayed = r#"{"type":"x-delayed-message","durable":true,"arguments":{"x-delayed-type":"direct"}}"#;
+    put(
+        &mut h,
+        "/api/queues/%2F/work",
+        r#"{"durable":true,"arguments":{"x-kafka-topic":"events"}}"#,
+    );
+    let delayed =
+        r#"{"type":"x-delayed-message","durable":true,"arguments":{"x-delayed-type":"direct"}}"#;
     put(&mut h, "/api/exchanges/%2F/later", delayed);
     for (name, offset) in [("numbered", "5"), ("named", "\"next\"")] {
-        let ends =
-            r#""src-uri":"amqp://","src-queue":"caf\u00e9 au lait","dest-uri":"amqp://","dest-queue":"work""#;
-        let value = format!(r#"{{"value":{{{ends},"src-consumer-args":{{"x-stream-offset":{offset}}}}}}}"#);
-        put(&mut h, &format!("/api/parameters/shovel/%2F/{name}"), &value);
+        let ends = r#""src-uri":"amqp://","src-queue":"caf\u00e9 au lait","dest-uri":"amqp://","dest-queue":"work""#;
+        let value =
+            format!(r#"{{"value":{{{ends},"src-consumer-args":{{"x-stream-offset":{offset}}}}}}}"#);
+        put(
+            &mut h,
+            &format!("/api/parameters/shovel/%2F/{name}"),
+            &value,
+        );
     }
     let socket = publisher(&mut h);
     publish(&mut h, socket, 0..4, 10);
     publish(&mut h, socket, 4..5, 700_000);
-    h.publish(socket, &tabmq_queue_sim::methods::message("", "events", body(0, 1)));
+    h.publish(
+        socket,
+        &tabmq_queue_sim::methods::message("", "events", body(0, 1)),
+    );
     assert!(h.confirmed(socket, 6));
     h.get(socket, "q", true).unwrap();
 
     let index = index(&mut h);
     let mut found = Vec::new();
     for queue in index.queues() {
-        found.push(format!("{:?} {} {} {}", queue.kind, queue.vhost, queue.name, index.count(queue.id, 0)));
+        found.push(format!(
+            "{:?} {} {} {}",
+            queue.kind,
+            queue.vhost,
+            queue.name,
+            index.count(queue.id, 0)
+        ));
         let exists = |topic: &String| h.leader(topic, 0).is_some();
         assert_eq!(
             queue.topic.as_ref().is_some_and(exists),
@@ -70,8 +96,14 @@ fn the_index_has_the_servers_queues_and_topics() {
     found.sort();
     let expected = "Exchange / later 0, Queue / q 4, Queue / work 1, Stream / café au lait 0, Stream / events 0, Stream shop events 0";
     assert_eq!(found.join(", "), expected);
-    assert_eq!(Vec::from_iter(index.positions().map(|it| it.next.unwrap().1.0)), [1]);
-    assert_eq!(Vec::from_iter(index.shovels_with_offsets()), [("/".to_owned(), "numbered".to_owned())]);
+    assert_eq!(
+        Vec::from_iter(index.positions().map(|it| it.next.unwrap().1.0)),
+        [1]
+    );
+    assert_eq!(
+        Vec::from_iter(index.shovels_with_offsets()),
+        [("/".to_owned(), "numbered".to_owned())]
+    );
 }
 
 #[test]
@@ -82,7 +114,15 @@ fn a_server_refuses_a_journal_until_its_migration_has_ended() {
     assert!(h.confirmed(socket, 3));
     let write = |h: &mut Harness, key: &[u8], value: Option<&[u8]>| {
         let [key, value] = [Some(key), value].map(|part| part.map(Bytes::copy_from_slice));
-        h.produce(JOURNAL_TOPIC, vec![ProducerRecord { key, value, ..Default::default() }]).unwrap();
+        h.produce(
+            JOURNAL_TOPIC,
+            vec![ProducerRecord {
+                key,
+                value,
+                ..Default::default()
+            }],
+        )
+        .unwrap();
     };
     write(&mut h, FENCE_KEY, Some(&Marker::FENCE));
     for source in ["a", "b"] {
@@ -91,7 +131,9 @@ fn a_server_refuses_a_journal_until_its_migration_has_ended() {
     wait_for_state(&mut h, running, State::Fenced);
     for source in ["b", "a"] {
         let server = h.start_server();
-        assert!(matches!(h.state_of(server), State::Failed(reason) if reason.contains("tabmq migrate")));
+        assert!(
+            matches!(h.state_of(server), State::Failed(reason) if reason.contains("tabmq migrate"))
+        );
         write(&mut h, &Marker::key(source), None);
     }
     let server = h.start_server();

@@ -24,15 +24,29 @@ fn start() -> Harness {
 /// Sends 100 messages, of about 8 MB, to `q`.
 fn send_backlog(h: &mut Harness, how: &str) {
     let (socket, mut stomp) = (h.connect(), Stomp::connect(h));
-    let declare = if how == "transient queue" { declare_transient_queue } else { declare_queue };
+    let declare = if how == "transient queue" {
+        declare_transient_queue
+    } else {
+        declare_queue
+    };
     h.call(socket, declare("q", Table::default()));
     for number in 0..100 {
-        let mut message = message("", "q", body(number, if number == 7 { 2_000_000 } else { 60_000 }));
-        message.properties.delivery_mode.take_if(|_| how == "not persistent");
+        let mut message = message(
+            "",
+            "q",
+            body(number, if number == 7 { 2_000_000 } else { 60_000 }),
+        );
+        message
+            .properties
+            .delivery_mode
+            .take_if(|_| how == "not persistent");
         match how {
-            "STOMP" => {
-                stomp.write(h, "SEND", &[("destination", "/queue/q")], str::from_utf8(&message.body).unwrap())
-            }
+            "STOMP" => stomp.write(
+                h,
+                "SEND",
+                &[("destination", "/queue/q")],
+                str::from_utf8(&message.body).unwrap(),
+            ),
             _ => h.publish(socket, &message),
         }
     }
@@ -47,14 +61,19 @@ fn it_is_delivered_in_order_does_not_survive_a_restart_and_leaves_no_space_used(
         h.run_for(SECOND);
         let queues = h.host.queues().unwrap();
         assert!(
-            queues.transient_bytes() + queues.cached_bytes() + queues.uncommitted_bytes() <= 9 * CACHE_BYTES
+            queues.transient_bytes() + queues.cached_bytes() + queues.uncommitted_bytes()
+                <= 9 * CACHE_BYTES
         );
         for restarts in [false, true] {
             let mut h = h.clone();
             if restarts {
                 h.restart_server();
                 assert!(
-                    h.host.queues().unwrap().queue("/", "q").is_none_or(|queue| queue.ready == 0),
+                    h.host
+                        .queues()
+                        .unwrap()
+                        .queue("/", "q")
+                        .is_none_or(|queue| queue.ready == 0),
                     "{how}"
                 );
             } else {

@@ -15,7 +15,11 @@ fn shovel(h: &mut Harness, from: &str, to: &str, to_type: &str) {
         "dest-uri": "amqp://", "dest-queue": to, "dest-queue-args": { "x-queue-type": to_type },
     });
     let path = format!("/api/parameters/shovel/%2F/{from}");
-    assert_eq!(h.api("PUT", &path, &json!({ "value": value }).to_string()).0, 201);
+    assert_eq!(
+        h.api("PUT", &path, &json!({ "value": value }).to_string())
+            .0,
+        201
+    );
 }
 
 #[test]
@@ -36,10 +40,18 @@ fn confirmed_messages_reach_a_stream_through_crashes_and_a_full_disk() {
     h.run_for(SECOND * 5);
     h.set_disks_full(false);
     h.run_until("all is moved", |h| {
-        h.host.queues().unwrap().queues("/").all(|it| it.topic.is_some() || it.ready + it.unacked == 0)
+        h.host
+            .queues()
+            .unwrap()
+            .queues("/")
+            .all(|it| it.topic.is_some() || it.ready + it.unacked == 0)
     });
     let records = h.records("end", 0);
-    let numbers = BTreeSet::from_iter(records.iter().map(|record| number_of(record.value.as_ref().unwrap())));
+    let numbers = BTreeSet::from_iter(
+        records
+            .iter()
+            .map(|record| number_of(record.value.as_ref().unwrap())),
+    );
     assert_eq!(Vec::from_iter(numbers), all(0..300));
 }
 
@@ -48,13 +60,17 @@ fn a_shovel_into_a_topic_does_not_hide_it_after_a_restart() {
     let mut h = Harness::new(2, 1);
     create_topic(&mut h, "orders", 1, &[]);
     h.run_until("the topic is listed", |h| {
-        h.host.queues().is_some_and(|it| it.queue("/", "orders").is_some())
+        h.host
+            .queues()
+            .is_some_and(|it| it.queue("/", "orders").is_some())
     });
     shovel(&mut h, "q", "orders", "classic");
     h.restart_server();
     let socket = publisher(&mut h);
     publish(&mut h, socket, 0..3, 1);
-    h.run_until("the topic has the messages", |h| h.records("orders", 0).len() == 3);
+    h.run_until("the topic has the messages", |h| {
+        h.records("orders", 0).len() == 3
+    });
 }
 
 #[test]
@@ -67,7 +83,13 @@ fn clients_are_served_and_the_server_stops_while_a_message_circles() {
     publish(&mut h, socket, 0..3, 1);
     assert!(h.confirmed(socket, 4));
     assert_eq!(drain(&mut h), all(0..3));
-    assert!(h.host.queues().unwrap().shovels("/").all(|shovel| shovel.forwarded > 0));
+    assert!(
+        h.host
+            .queues()
+            .unwrap()
+            .shovels("/")
+            .all(|shovel| shovel.forwarded > 0)
+    );
     let (server, now) = (h.host.newest(), h.world.now());
     h.host.shut_down(server);
     wait_for_state(&mut h, server, State::Stopped);

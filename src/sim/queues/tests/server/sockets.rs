@@ -28,10 +28,17 @@ fn a_client_that_does_not_read_gets_one_window() {
     h.host.set_reading(lazy, false);
     h.send(lazy, consume("q", true, Table::default()));
     h.run_for(SECOND);
-    let ready = h.api("GET", "/api/queues/%2F/q", "").1["messages_ready"].as_u64().unwrap();
-    assert!(500 - ready < 2 * WINDOW_BYTES as u64 / 10_000 + 100, "{ready} are left");
+    let ready = h.api("GET", "/api/queues/%2F/q", "").1["messages_ready"]
+        .as_u64()
+        .unwrap();
+    assert!(
+        500 - ready < 2 * WINDOW_BYTES as u64 / 10_000 + 100,
+        "{ready} are left"
+    );
     h.host.set_reading(lazy, true);
-    let received: Vec<u64> = (0..500).map(|_| number_of(&h.next_delivery(lazy).message.body)).collect();
+    let received: Vec<u64> = (0..500)
+        .map(|_| number_of(&h.next_delivery(lazy).message.body))
+        .collect();
     assert_eq!(received, all(0..500));
 }
 
@@ -44,7 +51,10 @@ fn publishers_wait_while_the_journal_is_behind() {
     h.run_for(2 * SECOND);
     assert!(h.host.queues().unwrap().uncommitted_bytes() < 10 << 20);
     assert!(h.host.unread_bytes(socket) > 4 << 20);
-    assert!(h.peer(socket).received.is_empty(), "a short wait is not announced");
+    assert!(
+        h.peer(socket).received.is_empty(),
+        "a short wait is not announced"
+    );
     assert!(matches!(
         h.call(other, declare_transient_queue("t", Table::default())),
         Method::QueueDeclareOk { .. }
@@ -56,18 +66,35 @@ fn publishers_wait_while_the_journal_is_behind() {
 #[test]
 fn publishers_wait_while_messages_for_a_stream_fill_the_memory() {
     let mut h = Harness::new(4, 3);
-    let away = h.world.ids().into_iter().find(|id| Some(*id) != h.leader("__queues", 0)).unwrap();
+    let away = h
+        .world
+        .ids()
+        .into_iter()
+        .find(|id| Some(*id) != h.leader("__queues", 0))
+        .unwrap();
     create_topic(&mut h, "q", 1, &[("min.insync.replicas", "3")]);
     let (server, socket, _idle) = (h.host.newest(), h.connect(), h.connect());
     h.call(
         socket,
-        declare_queue("q", [("x-queue-type", tabmq_queues::Value::text("stream"))].into_iter().collect()),
+        declare_queue(
+            "q",
+            [("x-queue-type", tabmq_queues::Value::text("stream"))]
+                .into_iter()
+                .collect(),
+        ),
     );
     h.world.crash(away);
     h.run_for(10 * SECOND);
     publish(&mut h, socket, 0..300, 900_000);
-    let blocked = h.next(socket, "connection.blocked", |one| one.channel == 0).method;
-    assert_eq!(blocked, Method::ConnectionBlocked { reason: "low on memory".into() });
+    let blocked = h
+        .next(socket, "connection.blocked", |one| one.channel == 0)
+        .method;
+    assert_eq!(
+        blocked,
+        Method::ConnectionBlocked {
+            reason: "low on memory".into()
+        }
+    );
     assert_eq!(h.state_of(server), State::Blocked("lowMemory"));
     assert_eq!(health(&mut h), "503 true false blocked blocking");
     h.patience *= 2;
@@ -78,11 +105,17 @@ fn publishers_wait_while_messages_for_a_stream_fill_the_memory() {
 #[test]
 fn a_socket_beyond_the_limit_is_closed() {
     let mut h = Harness::new(5, 1);
-    let sockets: Vec<_> = (0..CONNECTIONS_MAX).map(|_| h.dial(Login::default())).collect();
+    let sockets: Vec<_> = (0..CONNECTIONS_MAX)
+        .map(|_| h.dial(Login::default()))
+        .collect();
     h.run_for(SECOND);
     let late = h.dial(Login::default());
     h.run_until("the socket closes", |h| h.peer(late).is_closed);
-    assert!(sockets.iter().all(|socket| h.reply(*socket, 0).method == Method::ConnectionOpenOk));
+    assert!(
+        sockets
+            .iter()
+            .all(|socket| h.reply(*socket, 0).method == Method::ConnectionOpenOk)
+    );
     h.hang_up(sockets[0]);
     h.run_for(SECOND / 10);
     publisher(&mut h);
@@ -92,13 +125,24 @@ fn a_socket_beyond_the_limit_is_closed() {
 fn a_pause_ends_no_connection_but_silence_does() {
     let mut h = Harness::new(6, 1);
     let server = h.host.newest();
-    let [alive, silent] = [(); 2].map(|()| h.dial(Login { heartbeat: 2, ..Login::default() }));
+    let [alive, silent] = [(); 2].map(|()| {
+        h.dial(Login {
+            heartbeat: 2,
+            ..Login::default()
+        })
+    });
     h.run_for(5 * SECOND);
     h.host.set_paused(server, true);
     h.run_for(60 * SECOND);
     h.host.set_paused(server, false);
     h.run_for(3 * SECOND);
-    let count = |h: &mut Harness| h.api("GET", "/api/connections", "").1.as_array().unwrap().len();
+    let count = |h: &mut Harness| {
+        h.api("GET", "/api/connections", "")
+            .1
+            .as_array()
+            .unwrap()
+            .len()
+    };
     assert_eq!(count(&mut h), 2);
     h.host.set_reading(silent, false);
     h.run_for(10 * SECOND);

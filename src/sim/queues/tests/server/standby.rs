@@ -15,14 +15,19 @@ const SESSION: Duration = Duration::from_secs(6);
 
 fn cluster(seed: u64, brokers: i32, configs: &[(&str, &str)]) -> Harness {
     let replicas = brokers.to_string();
-    let own = [("offsets.topic.num.partitions", "1"), ("offsets.topic.replication.factor", &replicas)];
+    let own = [
+        ("offsets.topic.num.partitions", "1"),
+        ("offsets.topic.replication.factor", &replicas),
+    ];
     Harness::without_server(seed, brokers, &[&own, configs].concat())
 }
 
 /// Starts a server, and waits until it runs, waits or has ended.
 fn start(h: &mut Harness, sharing: Sharing) -> ServerId {
     let id = h.host.start_sharing(&mut h.world, sharing);
-    h.run_until("the server has started", |h| h.state_of(id) != State::Loading || !reason(h, id).is_empty());
+    h.run_until("the server has started", |h| {
+        h.state_of(id) != State::Loading || !reason(h, id).is_empty()
+    });
     id
 }
 
@@ -35,14 +40,22 @@ fn standby(h: &mut Harness) -> ServerId {
 }
 
 fn reason(h: &Harness, id: ServerId) -> String {
-    h.host.server(id).and_then(|server| server.standby_reason()).unwrap_or_default().to_owned()
+    h.host
+        .server(id)
+        .and_then(|server| server.standby_reason())
+        .unwrap_or_default()
+        .to_owned()
 }
 
 /// Waits until one of the standbys runs, and leads new clients to it. Also returns the time that it took.
 fn takeover(h: &mut Harness, standbys: &[ServerId]) -> (ServerId, Duration) {
     let began = h.world.now();
-    let id =
-        h.wait_for("a takeover", |h| standbys.iter().copied().find(|id| h.state_of(*id) == State::Running));
+    let id = h.wait_for("a takeover", |h| {
+        standbys
+            .iter()
+            .copied()
+            .find(|id| h.state_of(*id) == State::Running)
+    });
     h.host.route_to(id);
     (id, h.world.now().since(began))
 }
@@ -52,7 +65,12 @@ fn assert_undisturbed(h: &mut Harness, active: ServerId, standbys: &[ServerId]) 
     h.run_for(3 * SESSION);
     assert_eq!(h.state_of(active), State::Running, "{:?}", h.states);
     for id in standbys {
-        assert_eq!(reason(h, *id), "another queue server is active", "{:?}", h.states);
+        assert_eq!(
+            reason(h, *id),
+            "another queue server is active",
+            "{:?}",
+            h.states
+        );
     }
 }
 
@@ -75,7 +93,10 @@ fn a_standby_takes_over_after_a_kill_and_at_once_after_a_shutdown() {
 
         h.host.kill(&mut h.world, first);
         let (second, took) = takeover(h, &standbys);
-        assert!(SESSION - SECOND < took && took < SESSION + SECOND, "{took:?}");
+        assert!(
+            SESSION - SECOND < took && took < SESSION + SECOND,
+            "{took:?}"
+        );
         standbys.retain(|id| *id != second);
         assert_undisturbed(h, second, &standbys);
 
@@ -106,23 +127,35 @@ fn standbys_and_brokers_come_and_go_without_a_takeover() {
                     h.host.set_paused(standbys[0], false);
                 }
                 fault @ (3 | 4) => {
-                    let down = if fault == 3 { vec![coordinator] } else { brokers.clone() };
+                    let down = if fault == 3 {
+                        vec![coordinator]
+                    } else {
+                        brokers.clone()
+                    };
                     down.iter().for_each(|id| h.world.crash(*id));
                     h.run_for(time);
                     down.iter().for_each(|id| h.world.start(*id));
                 }
                 fault @ (5 | 6) => {
-                    let frozen = if fault == 5 { vec![coordinator] } else { brokers.clone() };
+                    let frozen = if fault == 5 {
+                        vec![coordinator]
+                    } else {
+                        brokers.clone()
+                    };
                     frozen.iter().for_each(|id| h.world.pause(*id));
                     h.run_for(time);
                     frozen.iter().for_each(|id| h.world.resume(*id));
                 }
                 // The sessions of all members end, and the standbys are back first.
                 _ => {
-                    brokers.iter().for_each(|id| h.world.hide_from_clients(*id, true));
+                    brokers
+                        .iter()
+                        .for_each(|id| h.world.hide_from_clients(*id, true));
                     h.host.set_paused(active, true);
                     h.run_for(2 * SESSION);
-                    brokers.iter().for_each(|id| h.world.hide_from_clients(*id, false));
+                    brokers
+                        .iter()
+                        .for_each(|id| h.world.hide_from_clients(*id, false));
                     h.run_for(SESSION - 2 * SECOND);
                     h.host.set_paused(active, false);
                 }
@@ -153,7 +186,9 @@ fn a_standby_that_was_cut_off_too_waits_for_the_active_server() {
     assert_undisturbed(h, active, &[waiting]);
 
     h.world.crash(broker);
-    h.run_until("the standby says so", |h| reason(h, waiting).starts_with("it can't reach the coordinator"));
+    h.run_until("the standby says so", |h| {
+        reason(h, waiting).starts_with("it can't reach the coordinator")
+    });
     h.world.start(broker);
     assert_undisturbed(h, active, &[waiting]);
 }
@@ -180,8 +215,16 @@ fn a_server_that_was_paused_and_replaced_confirms_nothing_more() {
     h.host.set_paused(first, false);
     wait_for_state(h, first, State::Fenced);
     h.run_until("the socket is closed", |h| h.peer(socket).is_closed);
-    let methods: Vec<&Method> = h.peer(socket).received.iter().map(|it| &it.method).collect();
-    assert!(matches!(methods[..], [Method::ConnectionClose { .. }]), "{methods:?}");
+    let methods: Vec<&Method> = h
+        .peer(socket)
+        .received
+        .iter()
+        .map(|it| &it.method)
+        .collect();
+    assert!(
+        matches!(methods[..], [Method::ConnectionClose { .. }]),
+        "{methods:?}"
+    );
     assert_undisturbed(h, second, &[]);
     assert!(drain(h).is_empty());
 }
@@ -201,7 +244,10 @@ fn a_standby_leaves_a_server_outside_the_group_alone() {
     // With the second config, the coordinator forgets that server, and only its writes show it.
     let expiring = [
         ("transactional.id.expiration.ms", "1000"),
-        ("transaction.remove.expired.transaction.cleanup.interval.ms", "1000"),
+        (
+            "transaction.remove.expired.transaction.cleanup.interval.ms",
+            "1000",
+        ),
     ];
     for configs in [&[][..], &expiring] {
         let h = &mut cluster(4, 1, configs);
@@ -209,10 +255,17 @@ fn a_standby_leaves_a_server_outside_the_group_alone() {
         let socket = publisher(h);
         h.run_for(SESSION);
         let waiting = standby(h);
-        assert_eq!(reason(h, waiting).starts_with("no queue server is active"), !configs.is_empty());
+        assert_eq!(
+            reason(h, waiting).starts_with("no queue server is active"),
+            !configs.is_empty()
+        );
         publish(h, socket, 0..1, 10);
         assert_undisturbed(h, outsider, &[]);
-        assert!(reason(h, waiting).contains("is not in the group tabmq-queues"), "{}", reason(h, waiting));
+        assert!(
+            reason(h, waiting).contains("is not in the group tabmq-queues"),
+            "{}",
+            reason(h, waiting)
+        );
 
         let member = primary(h);
         assert_undisturbed(h, member, &[waiting]);
@@ -250,14 +303,18 @@ fn a_standby_that_cannot_take_over_gives_way_to_another() {
 
 #[test]
 fn the_session_timeout_adapts_to_the_bounds_of_the_brokers() {
-    for (bound, ms, seconds) in
-        [("group.min.session.timeout.ms", "12000", 15), ("group.max.session.timeout.ms", "5000", 3)]
-    {
+    for (bound, ms, seconds) in [
+        ("group.min.session.timeout.ms", "12000", 15),
+        ("group.max.session.timeout.ms", "5000", 3),
+    ] {
         let h = &mut cluster(7, 1, &[(bound, ms)]);
         let (first, second) = (primary(h), standby(h));
         h.host.kill(&mut h.world, first);
         let took = takeover(h, &[second]).1;
-        assert!((seconds - 1) * SECOND < took && took < (seconds + 1) * SECOND, "{took:?}");
+        assert!(
+            (seconds - 1) * SECOND < took && took < (seconds + 1) * SECOND,
+            "{took:?}"
+        );
     }
 }
 
@@ -271,7 +328,8 @@ fn a_start_that_fails_leaves_the_busy_server_running() {
     let mut published = 0;
     let mut attempt = |h: &mut Harness, is_standby, definitions: &str, refuses_guest| {
         let mut sharing = Sharing::new(is_standby, SESSION);
-        (sharing.definitions, sharing.refuses_guest) = (Some(definitions.to_owned()), refuses_guest);
+        (sharing.definitions, sharing.refuses_guest) =
+            (Some(definitions.to_owned()), refuses_guest);
         publish(h, socket, published..published + 20, 50_000);
         published += 20;
         let id = start(h, sharing);
@@ -281,7 +339,9 @@ fn a_start_that_fails_leaves_the_busy_server_running() {
     };
     let misspelt = r#"{"queues":[{"name":"a","vhost":"shap"}]}"#;
     for is_standby in [false, true] {
-        assert!(attempt(h, is_standby, misspelt, false).contains("there is no virtual host 'shap'"));
+        assert!(
+            attempt(h, is_standby, misspelt, false).contains("there is no virtual host 'shap'")
+        );
         assert!(attempt(h, is_standby, "{}", true).contains("guest: "));
         configure_journal(h, &[("retention.ms", "86400000")]);
         assert!(attempt(h, is_standby, "{}", false).contains("retention.ms=86400000"));
@@ -290,7 +350,10 @@ fn a_start_that_fails_leaves_the_busy_server_running() {
     // These are right only because of the journal's virtual host and the cluster's topic.
     let right = r#"{"users":[{"name":"guest","password":"other","tags":""}],"queues":[{"name":"a","vhost":"shop"}],
         "bindings":[{"source":"amq.topic","destination":"events","destination_type":"queue","routing_key":"k"}]}"#;
-    assert_eq!(attempt(h, true, right, true), "Loading another queue server is active");
+    assert_eq!(
+        attempt(h, true, right, true),
+        "Loading another queue server is active"
+    );
     assert_undisturbed(h, active, &[]);
     assert!(h.host.queues().unwrap().queue("shop", "a").is_none());
 }
@@ -300,18 +363,39 @@ fn a_journal_that_is_newer_or_half_migrated_is_refused_before_the_fence() {
     let mut h = cluster(11, 1, &[]);
     let active = primary(&mut h);
     publisher(&mut h);
-    let queue = h.records(JOURNAL_TOPIC, 0).into_iter().find(|it| it.key.as_ref().unwrap()[0] == 6).unwrap();
-    let newer = (queue.key.unwrap(), [&[99], &queue.value.unwrap()[1..]].concat(), "use a newer one");
-    let marker = (Bytes::copy_from_slice(&Marker::key("a")), Marker::value(0).to_vec(), "tabmq migrate");
+    let queue = h
+        .records(JOURNAL_TOPIC, 0)
+        .into_iter()
+        .find(|it| it.key.as_ref().unwrap()[0] == 6)
+        .unwrap();
+    let newer = (
+        queue.key.unwrap(),
+        [&[99], &queue.value.unwrap()[1..]].concat(),
+        "use a newer one",
+    );
+    let marker = (
+        Bytes::copy_from_slice(&Marker::key("a")),
+        Marker::value(0).to_vec(),
+        "tabmq migrate",
+    );
     for (key, value, sentence) in [newer, marker] {
         let h = &mut h.clone();
-        let record = ProducerRecord { key: Some(key), value: Some(value.into()), ..Default::default() };
+        let record = ProducerRecord {
+            key: Some(key),
+            value: Some(value.into()),
+            ..Default::default()
+        };
         h.produce(JOURNAL_TOPIC, vec![record]).unwrap();
         let end = journal_log(h).0.end;
         for refused in [primary(h), standby(h)] {
-            assert!(matches!(h.state_of(refused), State::Failed(reason) if reason.contains(sentence)));
+            assert!(
+                matches!(h.state_of(refused), State::Failed(reason) if reason.contains(sentence))
+            );
         }
-        assert_eq!((journal_log(h).0.end, h.state_of(active)), (end, State::Running));
+        assert_eq!(
+            (journal_log(h).0.end, h.state_of(active)),
+            (end, State::Running)
+        );
     }
 }
 
@@ -322,7 +406,10 @@ fn ten_kills_and_pauses_lose_nothing_that_was_confirmed() {
     h.host.route_to(active);
     let (mut standbys, mut confirmed) = (vec![standby(h)], Vec::new());
     for round in 0..10 {
-        standbys.push(h.host.start_sharing(&mut h.world, Sharing::new(true, SESSION)));
+        standbys.push(
+            h.host
+                .start_sharing(&mut h.world, Sharing::new(true, SESSION)),
+        );
         let (socket, first) = (publisher(h), 100 * round);
         for number in first..first + 1 + rng.below(99) {
             publish(h, socket, number..number + 1, 100);
@@ -336,11 +423,17 @@ fn ten_kills_and_pauses_lose_nothing_that_was_confirmed() {
         active = takeover(h, &standbys).0;
         standbys.retain(|id| *id != active);
         h.host.set_paused(old, false);
-        h.run_until("the old server closes its socket", |h| h.peer(socket).is_closed);
-        let tags = h.peer(socket).received.iter().filter_map(|it| match it.method {
-            Method::BasicAck { delivery_tag, .. } => Some(delivery_tag),
-            _ => None,
+        h.run_until("the old server closes its socket", |h| {
+            h.peer(socket).is_closed
         });
+        let tags = h
+            .peer(socket)
+            .received
+            .iter()
+            .filter_map(|it| match it.method {
+                Method::BasicAck { delivery_tag, .. } => Some(delivery_tag),
+                _ => None,
+            });
         confirmed.extend(first..first + tags.max().unwrap_or(0));
     }
     let kept = drain(h);

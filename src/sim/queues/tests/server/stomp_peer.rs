@@ -14,7 +14,10 @@ pub struct Stomp {
 impl Stomp {
     pub fn connect(h: &mut Harness) -> Self {
         let socket = h.host.connect_to(h.world.now(), ProtocolKind::Stomp);
-        let mut peer = Self { socket, client: StompClient::connecting(&[]) };
+        let mut peer = Self {
+            socket,
+            client: StompClient::connecting(&[]),
+        };
         peer.flush(h);
         assert_eq!(peer.next(h).command, "CONNECTED");
         peer
@@ -23,8 +26,15 @@ impl Stomp {
     /// A consumer with acks, whose subscription has these headers too.
     pub fn reading(h: &mut Harness, destination: &str, headers: Headers) -> Self {
         let mut peer = Self::connect(h);
-        let own = [("id", "s"), ("destination", destination), ("ack", "client-individual")];
-        assert_eq!(peer.call(h, "SUBSCRIBE", &[headers, &own].concat(), ""), None);
+        let own = [
+            ("id", "s"),
+            ("destination", destination),
+            ("ack", "client-individual"),
+        ];
+        assert_eq!(
+            peer.call(h, "SUBSCRIBE", &[headers, &own].concat(), ""),
+            None
+        );
         peer
     }
 
@@ -38,16 +48,30 @@ impl Stomp {
         self.write(
             h,
             "SEND",
-            &[headers, &[("destination", destination), ("persistent", "true")]].concat(),
+            &[
+                headers,
+                &[("destination", destination), ("persistent", "true")],
+            ]
+            .concat(),
             body,
         );
     }
 
     /// Waits for the receipt. Returns the error, if there is one instead.
-    pub fn call(&mut self, h: &mut Harness, command: &str, headers: Headers, body: &str) -> Option<String> {
+    pub fn call(
+        &mut self,
+        h: &mut Harness,
+        command: &str,
+        headers: Headers,
+        body: &str,
+    ) -> Option<String> {
         self.write(h, command, &[headers, &[("receipt", "r")]].concat(), body);
         let answer = self.next(h);
-        assert_eq!(answer.text("receipt-id").as_deref(), Some("r"), "{answer:?}");
+        assert_eq!(
+            answer.text("receipt-id").as_deref(),
+            Some("r"),
+            "{answer:?}"
+        );
         answer.text("message")
     }
 
@@ -58,7 +82,9 @@ impl Stomp {
 
     /// The next frame, if one has come.
     pub fn poll(&mut self, h: &mut Harness) -> Option<Frame> {
-        self.client.receive(&std::mem::take(&mut h.received.entry(self.socket).or_default().0));
+        self.client.receive(&std::mem::take(
+            &mut h.received.entry(self.socket).or_default().0,
+        ));
         self.client.pop()
     }
 
@@ -69,19 +95,38 @@ impl Stomp {
     /// Acks the next message, and returns its body.
     pub fn take(&mut self, h: &mut Harness) -> String {
         let frame = self.next(h);
-        self.write(h, "ACK", &[("id", &frame.text("ack").unwrap_or_else(|| panic!("{frame:?}")))], "");
+        self.write(
+            h,
+            "ACK",
+            &[(
+                "id",
+                &frame.text("ack").unwrap_or_else(|| panic!("{frame:?}")),
+            )],
+            "",
+        );
         String::from_utf8_lossy(&frame.body).into_owned()
     }
 
     fn flush(&mut self, h: &mut Harness) {
-        h.host.send(h.world.now(), self.socket, self.client.take_bytes().unwrap_or_default());
+        h.host.send(
+            h.world.now(),
+            self.socket,
+            self.client.take_bytes().unwrap_or_default(),
+        );
     }
 }
 
 pub fn ready(h: &Harness, queue: &str) -> u64 {
-    h.host.queues().and_then(|queues| queues.queue("/", queue)).map_or(0, |queue| queue.ready)
+    h.host
+        .queues()
+        .and_then(|queues| queues.queue("/", queue))
+        .map_or(0, |queue| queue.ready)
 }
 
 pub fn wait_until_closed(h: &mut Harness, socket: SocketId) {
-    h.run_until("the socket is closed", |h| h.received.get(&socket).is_some_and(|(_, is_closed)| *is_closed));
+    h.run_until("the socket is closed", |h| {
+        h.received
+            .get(&socket)
+            .is_some_and(|(_, is_closed)| *is_closed)
+    });
 }

@@ -30,13 +30,22 @@ fn records(numbers: Range<u64>, partitions: u64) -> Vec<ProducerRecord> {
 
 fn send(h: &mut Harness, numbers: Range<u64>, compression: Compression) {
     let topics = vec![("t".into(), records(numbers, 1))];
-    h.call_producer(ProducerCall::Send { topics, acks: -1, compression, timeout: None }).unwrap();
+    h.call_producer(ProducerCall::Send {
+        topics,
+        acks: -1,
+        compression,
+        timeout: None,
+    })
+    .unwrap();
 }
 
 fn consumer(h: &mut Harness, from: Value) -> SocketId {
     let socket = h.connect();
     h.call(socket, qos(10));
-    let reply = h.call(socket, consume("t", false, argument("x-stream-offset", from)));
+    let reply = h.call(
+        socket,
+        consume("t", false, argument("x-stream-offset", from)),
+    );
     assert!(matches!(reply, Method::BasicConsumeOk { .. }), "{reply:?}");
     socket
 }
@@ -62,13 +71,21 @@ fn a_new_topic_is_found_at_once_and_read_from_any_offset() {
     h.run_for(SECOND);
     send(&mut h, 0..10, Compression::None);
     let socket = h.connect();
-    let found = Method::QueueDeclareOk { queue: "t".into(), message_count: 10, consumer_count: 0 };
+    let found = Method::QueueDeclareOk {
+        queue: "t".into(),
+        message_count: 10,
+        consumer_count: 0,
+    };
     assert_eq!(h.call(socket, check_queue("t")), found);
     h.run_for(2 * SECOND);
     let between = h.world.now().0 / 1000;
     send(&mut h, 10..20, Compression::None);
     send(&mut h, 20..30, Compression::None);
-    h.admin(AdminCall::DeleteRecords { topic: "t".to_owned(), partitions: vec![(0, 3)] }).unwrap();
+    h.admin(AdminCall::DeleteRecords {
+        topic: "t".to_owned(),
+        partitions: vec![(0, 3)],
+    })
+    .unwrap();
     let starts = [
         (Value::text("first"), 3),
         (Value::text("last"), 20),
@@ -109,7 +126,13 @@ fn a_missing_or_internal_topic_is_no_stream() {
     ] {
         let socket = h.connect();
         let reply = h.call(socket, method);
-        assert!(matches!(reply, Method::ChannelClose { .. } | Method::ConnectionClose { .. }), "{reply:?}");
+        assert!(
+            matches!(
+                reply,
+                Method::ChannelClose { .. } | Method::ConnectionClose { .. }
+            ),
+            "{reply:?}"
+        );
     }
 }
 
@@ -119,7 +142,12 @@ fn only_committed_records_are_delivered_in_any_compression() {
     create_topic(&mut h, "t", 1, &[]);
     let early = consumer(&mut h, Value::text("first"));
     h.use_transactions();
-    let codecs = [Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd];
+    let codecs = [
+        Compression::Gzip,
+        Compression::Snappy,
+        Compression::Lz4,
+        Compression::Zstd,
+    ];
     for (round, codec) in (0..).zip(codecs) {
         for (numbers, commit) in [(900..905, false), (round * 5..round * 5 + 5, true)] {
             h.call_producer(ProducerCall::Begin).unwrap();
@@ -142,7 +170,11 @@ fn a_consumer_reads_all_partitions_through_a_failover() {
     let socket = consumer(&mut h, Value::text("first"));
     let mut numbers = take(&mut h, socket, 100);
     let topics = vec![("t".to_owned(), 4, Vec::new())];
-    h.admin(AdminCall::CreatePartitions { topics, validate_only: false }).unwrap();
+    h.admin(AdminCall::CreatePartitions {
+        topics,
+        validate_only: false,
+    })
+    .unwrap();
     h.world.crash(h.leader("t", 0).unwrap());
     h.run_for(11 * SECOND);
     h.produce("t", records(300..400, 4)).unwrap();
@@ -173,15 +205,26 @@ fn an_exchange_feeds_a_topic_in_order_and_once() {
     assert!(h.confirmed(socket, 100));
     let records = h.records("t", 0);
     assert_eq!(
-        records.iter().map(|one| number_of(one.value.as_ref().unwrap())).collect::<Vec<_>>(),
+        records
+            .iter()
+            .map(|one| number_of(one.value.as_ref().unwrap()))
+            .collect::<Vec<_>>(),
         all(0..100)
     );
     assert_eq!(records[0].key, Some("order.paid".into()));
-    assert_eq!(records[0].headers[0], ("count".to_owned(), Some("7".into())));
+    assert_eq!(
+        records[0].headers[0],
+        ("count".to_owned(), Some("7".into()))
+    );
     let reader = consumer(&mut h, Value::I64(99));
     let mut delivered = h.next_delivery(reader).message;
     assert_eq!(
-        delivered.properties.headers.as_mut().unwrap().remove("x-stream-offset"),
+        delivered
+            .properties
+            .headers
+            .as_mut()
+            .unwrap()
+            .remove("x-stream-offset"),
         Some(Value::I64(99))
     );
     assert_eq!(delivered, order(99));
@@ -221,19 +264,32 @@ fn a_stream_that_is_deleted_and_declared_again_is_empty() {
         assert!(h.confirmed(socket, number));
         let reader = consumer(&mut h, Value::text("first"));
         assert_eq!(take(&mut h, reader, 1), [number]);
-        assert!(matches!(h.call(socket, delete_queue("t")), Method::QueueDeleteOk { .. }));
+        assert!(matches!(
+            h.call(socket, delete_queue("t")),
+            Method::QueueDeleteOk { .. }
+        ));
     }
-    assert!(matches!(h.call(socket, check_queue("t")), Method::ChannelClose { reply_code: 404, .. }));
+    assert!(matches!(
+        h.call(socket, check_queue("t")),
+        Method::ChannelClose {
+            reply_code: 404,
+            ..
+        }
+    ));
 }
 
 #[test]
 fn a_queue_takes_each_record_of_its_topic_once() {
     let mut h = Harness::new(8, 3);
     let socket = h.connect();
-    h.call(socket, declare_queue("q", argument("x-kafka-topic", Value::text("t"))));
+    h.call(
+        socket,
+        declare_queue("q", argument("x-kafka-topic", Value::text("t"))),
+    );
     create_topic(&mut h, "t", 2, &[]);
     for round in 0..8 {
-        h.produce("t", records(round * 50..round * 50 + 50, 2)).unwrap();
+        h.produce("t", records(round * 50..round * 50 + 50, 2))
+            .unwrap();
         h.run_for(SECOND / 200 * round as u32);
         h.restart_server();
     }
@@ -249,7 +305,10 @@ fn a_queue_takes_each_record_of_its_topic_once() {
 fn a_topic_that_is_replaced_while_no_server_runs_is_taken_from_its_beginning() {
     let mut h = Harness::new(9, 1);
     let socket = h.connect();
-    h.call(socket, declare_queue("q", argument("x-kafka-topic", Value::text("t"))));
+    h.call(
+        socket,
+        declare_queue("q", argument("x-kafka-topic", Value::text("t"))),
+    );
     for numbers in [0..4, 4..14, 14..16] {
         h.kill_server();
         if numbers.start > 0 {

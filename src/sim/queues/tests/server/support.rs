@@ -31,7 +31,10 @@ pub fn all(numbers: Range<u64>) -> Vec<u64> {
 /// A connection with confirms, and the durable queue `q`.
 pub fn publisher(h: &mut Harness) -> SocketId {
     let socket = h.connect();
-    assert!(matches!(h.call(socket, declare_queue("q", Table::default())), Method::QueueDeclareOk { .. }));
+    assert!(matches!(
+        h.call(socket, declare_queue("q", Table::default())),
+        Method::QueueDeclareOk { .. }
+    ));
     h.call(socket, confirm_select());
     socket
 }
@@ -57,7 +60,10 @@ pub fn work_off(h: &mut Harness, count: u64) -> Vec<u64> {
 /// Takes all messages of `q`.
 pub fn drain(h: &mut Harness) -> Vec<u64> {
     let socket = h.connect();
-    h.drain(socket, "q").iter().map(|body| number_of(body)).collect()
+    h.drain(socket, "q")
+        .iter()
+        .map(|body| number_of(body))
+        .collect()
 }
 
 pub fn wait_for_state(h: &mut Harness, server: ServerId, state: State) {
@@ -65,27 +71,54 @@ pub fn wait_for_state(h: &mut Harness, server: ServerId, state: State) {
 }
 
 pub fn create_topic(h: &mut Harness, topic: &str, partitions: i32, configs: &[(&str, &str)]) {
-    let configs = configs.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
+    let configs = configs
+        .iter()
+        .map(|(name, value)| (name.to_string(), value.to_string()))
+        .collect();
     let (topic, partitions) = (topic.to_owned(), Some(partitions));
-    let topic = NewTopic { topic, partitions, replication_factor: None, replicas: Vec::new(), configs };
-    h.admin(AdminCall::CreateTopics { topics: vec![topic], validate_only: false }).unwrap();
+    let topic = NewTopic {
+        topic,
+        partitions,
+        replication_factor: None,
+        replicas: Vec::new(),
+        configs,
+    };
+    h.admin(AdminCall::CreateTopics {
+        topics: vec![topic],
+        validate_only: false,
+    })
+    .unwrap();
 }
 
 pub fn delete_topic(h: &mut Harness, topic: &str) {
-    h.admin(AdminCall::DeleteTopics(vec![topic.to_owned()])).unwrap();
+    h.admin(AdminCall::DeleteTopics(vec![topic.to_owned()]))
+        .unwrap();
 }
 
 pub fn configure_journal(h: &mut Harness, configs: &[(&str, &str)]) {
-    let changes = configs.iter().map(|(name, value)| (name.to_string(), Some(value.to_string()))).collect();
+    let changes = configs
+        .iter()
+        .map(|(name, value)| (name.to_string(), Some(value.to_string())))
+        .collect();
     let resources = vec![(2, JOURNAL_TOPIC.to_owned(), changes)];
-    h.admin(AdminCall::AlterConfigs { resources, validate_only: false }).unwrap();
+    h.admin(AdminCall::AlterConfigs {
+        resources,
+        validate_only: false,
+    })
+    .unwrap();
 }
 
 /// The offsets of the journal at its leader, and its size in bytes.
 pub fn journal_log(h: &Harness) -> (Range<i64>, u64) {
     let broker = h.world.broker(h.leader(JOURNAL_TOPIC, 0).unwrap()).unwrap();
-    let log = broker.replicas().log(&TopicPartition::new(JOURNAL_TOPIC, 0)).unwrap();
-    (log.log_start_offset().0..log.log_end_offset().0, log.size_bytes())
+    let log = broker
+        .replicas()
+        .log(&TopicPartition::new(JOURNAL_TOPIC, 0))
+        .unwrap();
+    (
+        log.log_start_offset().0..log.log_end_offset().0,
+        log.size_bytes(),
+    )
 }
 
 /// The number of a queue's ready messages.
@@ -95,15 +128,29 @@ pub fn count(h: &Harness, queue: &str) -> u64 {
 
 /// Limits the disks of these brokers. The reserve is that of a data folder.
 pub fn set_quotas(h: &mut Harness, brokers: &[BrokerId], bytes: usize) {
-    brokers.iter().for_each(|id| h.world.storage_mut(*id).unwrap().set_quota(bytes, 2 << 20));
+    brokers
+        .iter()
+        .for_each(|id| h.world.storage_mut(*id).unwrap().set_quota(bytes, 2 << 20));
 }
 
 /// The status of the health check, `mem_alarm`, `disk_free_alarm`, and the states of the connections.
 pub fn health(h: &mut Harness) -> String {
-    let (status, node) =
-        (h.api("GET", "/api/health/checks/alarms", "").0, &h.api("GET", "/api/nodes", "").1[0]);
+    let (status, node) = (
+        h.api("GET", "/api/health/checks/alarms", "").0,
+        &h.api("GET", "/api/nodes", "").1[0],
+    );
     let connections = h.api("GET", "/api/connections", "").1;
-    let states =
-        Vec::from_iter(connections.as_array().unwrap().iter().map(|it| it["state"].as_str().unwrap()));
-    format!("{status} {} {} {}", node["mem_alarm"], node["disk_free_alarm"], states.join(" "))
+    let states = Vec::from_iter(
+        connections
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|it| it["state"].as_str().unwrap()),
+    );
+    format!(
+        "{status} {} {} {}",
+        node["mem_alarm"],
+        node["disk_free_alarm"],
+        states.join(" ")
+    )
 }
