@@ -1,6 +1,7 @@
-//! A cluster that any Kafka client on this machine can connect to, for manual tests. The brokers are those of the tab,
-//! with storage in memory. `cargo run --example tcp -- [BROKERS [PORT [NAME=VALUE...]]]` prints the bootstrap address
-//! and runs until you stop it. By default there are 3 brokers, on ports from 19092 on.
+//! A cluster that any Kafka client on this machine can connect to, for manual tests. The brokers
+//! are those of the tab, with storage in memory. `cargo run --example tcp -- [BROKERS [PORT
+//! [NAME=VALUE...]]]` prints the bootstrap address and runs until you stop it. By default there are
+//! 3 brokers, on ports from 19092 on.
 
 #[cfg(not(target_arch = "wasm32"))]
 fn main() -> Result<(), Box<dyn std::error::Error>> {

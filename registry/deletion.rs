@@ -101,7 +101,8 @@ fn with_settings_reset(state: &State, subject: &str, deletion: Record) -> Vec<Re
         .collect()
 }
 
-/// A soft-deleted schema still decodes records, so it keeps its references from being deleted permanently.
+/// A soft-deleted schema still decodes records, so it keeps its references from being deleted
+/// permanently.
 fn check_unreferenced(
     state: &State,
     version: &Version,

@@ -1,5 +1,5 @@
-//! A hash that the usual spellings of one schema share. It is cheap, and narrows the search for an equal schema
-//! in all subjects to the few that are worth parsing.
+//! A hash that the usual spellings of one schema share. It is cheap, and narrows the search for an
+//! equal schema in all subjects to the few that are worth parsing.
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
@@ -53,7 +53,8 @@ fn is_separator(character: char) -> bool {
     character.is_ascii() && !character.is_ascii_alphanumeric() && !matches!(character, '_' | '.')
 }
 
-/// The names and numbers in a .proto file, which are the same in the text that its descriptor is printed as.
+/// The names and numbers in a .proto file, which are the same in the text that its descriptor is
+/// printed as.
 fn declarations(mut text: &str) -> impl Iterator<Item = (&str, &str)> {
     let tokens = std::iter::from_fn(move || {
         text = text.trim_start();

@@ -42,11 +42,12 @@ pub trait Format: Sized {
     /// The text that is stored and returned.
     fn text(&self) -> String;
 
-    /// Equal for texts that are one schema. With `normalize`, the order of declarations that means nothing is ignored.
-    /// Protobuf's texts must also agree on the indexes of their messages.
+    /// Equal for texts that are one schema. With `normalize`, the order of declarations that means
+    /// nothing is ignored. Protobuf's texts must also agree on the indexes of their messages.
     fn identity(&self, normalize: bool) -> String;
 
-    /// Why this schema cannot read what `writer` wrote. It fails if it cannot tell within its limits.
+    /// Why this schema cannot read what `writer` wrote. It fails if it cannot tell within its
+    /// limits.
     fn problems(&self, writer: &Self) -> Result<Vec<Problem>, String>;
 
     /// Gives one line of JSON, which `encode` accepts.

@@ -1,7 +1,8 @@
 //! How a key or value names its schema.
 //!
-//! It begins with the byte 0 and the id (4 bytes, big-endian). Alternatively, a header holds that prefix, or the byte 1
-//! and a GUID (16 bytes). Protobuf's message indexes follow the id or GUID, wherever that is.
+//! It begins with the byte 0 and the id (4 bytes, big-endian). Alternatively, a header holds that
+//! prefix, or the byte 1 and a GUID (16 bytes). Protobuf's message indexes follow the id or GUID,
+//! wherever that is.
 
 use apache_avro::Uuid;
 

@@ -1,5 +1,5 @@
-//! A schema registry with Confluent's API, and the codecs of its records. It does no I/O: `www/sdk/registry` gives it
-//! requests and the records of `_schemas`.
+//! A schema registry with Confluent's API, and the codecs of its records. It does no I/O:
+//! `www/sdk/registry` gives it requests and the records of `_schemas`.
 
 mod answer;
 mod avro;

@@ -28,7 +28,8 @@ struct Shown<'a> {
     schema_type: Option<&'a str>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     references: &'a [Reference],
-    // Clients must see a contract that another registry stored: it may tell them to encrypt a field.
+    // Clients must see a contract that another registry stored: it may tell them to encrypt a
+    // field.
     #[serde(skip_serializing_if = "Option::is_none")]
     metadata: Option<&'a Value>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -7,7 +7,8 @@ pub trait Float: Copy + Display + FromStr + Into<f64> {}
 impl Float for f32 {}
 impl Float for f64 {}
 
-/// The nearest value, unless that is infinite, is 0 for another number, or changes a number written as an integer.
+/// The nearest value, unless that is infinite, is 0 for another number, or changes a number written
+/// as an integer.
 pub fn float<T: Float>(text: &str) -> Option<T> {
     let number: T = text.parse().ok()?;
     let wide: f64 = number.into();

@@ -111,8 +111,8 @@ impl Stored {
         }
     }
 
-    /// tabmq 0.5.0 would take the records of a text with [`NOTE`] for other messages. It refuses a version whose `deleted`
-    /// is a number, while Confluent reads that as a boolean.
+    /// tabmq 0.5.0 would take the records of a text with [`NOTE`] for other messages. It refuses a
+    /// version whose `deleted` is a number, while Confluent reads that as a boolean.
     pub fn record(&self) -> Record {
         if !self.schema.starts_with(NOTE) {
             return self.key().record(self);
@@ -183,7 +183,8 @@ pub fn first_set<'a>(fields: &Fields, names: &[&'a str]) -> Option<&'a str> {
         .find(|name| fields.get(*name).is_some_and(is_set))
 }
 
-/// The id in a value that need not be valid JSON. Digits at its very end may be cut off, and don't count.
+/// The id in a value that need not be valid JSON. Digits at its very end may be cut off, and don't
+/// count.
 pub fn salvaged_id(value: &[u8]) -> Option<i32> {
     let after_name = |rest: &str| {
         let rest = rest

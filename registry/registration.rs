@@ -16,7 +16,8 @@ use crate::schema::{AVRO, Parsed};
 use crate::state::{By, State, Version};
 use crate::{lookup, protobuf, references, settings};
 
-/// The longest value of a record. With its key, it fits a topic that has Kafka's default `max.message.bytes`.
+/// The longest value of a record. With its key, it fits a topic that has Kafka's default
+/// `max.message.bytes`.
 const VALUE_BYTES_MAX: usize = 1_000_000;
 
 pub fn register(state: &State, request: &Request, subject: &str) -> Outcome {
@@ -243,8 +244,8 @@ impl<'a> Candidate<'a> {
             })
     }
 
-    /// The newest version that has this text, which takes no parsing to find, or else an equal schema.
-    /// Java's generated classes have Avro's references written out, and send none.
+    /// The newest version that has this text, which takes no parsing to find, or else an equal
+    /// schema. Java's generated classes have Avro's references written out, and send none.
     fn in_subject(
         &self,
         is_lookup: bool,
@@ -363,7 +364,8 @@ impl<'a> Candidate<'a> {
             schema: self.text,
             ..self.sent
         };
-        // A text such as `{"type":"string"}` is both Avro and JSON Schema, but a GUID must name one schema.
+        // A text such as `{"type":"string"}` is both Avro and JSON Schema, but a GUID must name one
+        // schema.
         if self.state.find(By::Guid(stored.guid())).next().is_some() {
             stored.guid = Some(digest(&format!("{id} {}", stored.guid()), &[]));
         }

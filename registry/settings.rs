@@ -227,7 +227,8 @@ pub fn check_no_alias(state: &State, subject: &str) -> Outcome<()> {
     }
 }
 
-/// In the registry that stored a contract, a new version inherits it from the config or the latest version.
+/// In the registry that stored a contract, a new version inherits it from the config or the latest
+/// version.
 pub fn check_no_contract(state: &State, subject: &str) -> Outcome<()> {
     if CONTRACT_CONFIGS.iter().any(|name| {
         CONFIG

@@ -89,7 +89,8 @@ pub struct State {
     subjects: BTreeMap<String, BTreeMap<i32, Rc<Version>>>,
     index: BTreeMap<(By, u64), Rc<Version>>,
     settings: BTreeMap<(KeyType, Option<String>), Fields>,
-    /// The other spellings that a key has in the topic. Each needs its own tombstone, or compaction would revive it.
+    /// The other spellings that a key has in the topic. Each needs its own tombstone, or compaction
+    /// would revive it.
     spellings: BTreeMap<String, BTreeSet<String>>,
     highest_id: i32,
     /// The id in the record `HIGHEST_ID`.
@@ -159,7 +160,8 @@ impl State {
             .ok_or_else(|| Code::Store.because("All schema ids are used up."))
     }
 
-    /// The record that keeps the highest id taken once its schema is compacted away, unless it is stored already.
+    /// The record that keeps the highest id taken once its schema is compacted away, unless it is
+    /// stored already.
     pub fn id_mark(&self) -> Option<Record> {
         (self.marked_id < self.highest_id).then(|| {
             Key::new(KeyType::Noop, Some(HIGHEST_ID)).record(&json!({ "id": self.highest_id }))

@@ -19,7 +19,8 @@ pub struct Registry(State);
 
 #[wasm_bindgen]
 impl Registry {
-    /// An empty registry. `level` is the compatibility level while no record sets one, BACKWARD by default.
+    /// An empty registry. `level` is the compatibility level while no record sets one, BACKWARD by
+    /// default.
     #[wasm_bindgen(constructor)]
     pub fn new(level: Option<String>) -> Result<Registry, JsError> {
         let mut state = State::default();
@@ -30,16 +31,19 @@ impl Registry {
         Ok(Self(state))
     }
 
-    /// Applies the next committed record of `_schemas`. A tombstone has no value. It accepts any bytes.
+    /// Applies the next committed record of `_schemas`. A tombstone has no value. It accepts any
+    /// bytes.
     pub fn apply(&mut self, key: Option<Vec<u8>>, value: Option<Vec<u8>>) {
         self.0.apply(&key.unwrap_or_default(), value.as_deref());
     }
 
-    /// Answers a request, whose `url` is a percent-encoded path and query, such as `/subjects?deleted=true`.
+    /// Answers a request, whose `url` is a percent-encoded path and query, such as
+    /// `/subjects?deleted=true`.
     ///
-    /// Returns `[status, body, key, value, key, value, …]`. The keys and values are records, where an empty value is a
-    /// tombstone. They must be committed to `_schemas`, directly after the last applied record, before the answer is sent.
-    /// Every body goes out as `application/vnd.schemaregistry.v1+json`.
+    /// Returns `[status, body, key, value, key, value, …]`. The keys and values are records, where
+    /// an empty value is a tombstone. They must be committed to `_schemas`, directly after the last
+    /// applied record, before the answer is sent. Every body goes out as
+    /// `application/vnd.schemaregistry.v1+json`.
     pub fn handle(&self, method: &str, url: &str, body: &[u8]) -> Vec<String> {
         let answer = routes::handle(&self.0, method, url, body);
         let records = answer
@@ -53,20 +57,22 @@ impl Registry {
     }
 }
 
-/// The longest body that `handle` accepts. It answers a longer one with 413, so one byte more is enough to read.
+/// The longest body that `handle` accepts. It answers a longer one with 413, so one byte more is
+/// enough to read.
 #[wasm_bindgen(js_name = bodyBytesMax)]
 pub fn body_bytes_max() -> usize {
     request::BODY_BYTES_MAX
 }
 
-/// A parsed schema, which must be freed. `message` always names a Protobuf message, by default the file's first one.
+/// A parsed schema, which must be freed. `message` always names a Protobuf message, by default the
+/// file's first one.
 #[wasm_bindgen]
 pub struct Schema(Parsed);
 
 #[wasm_bindgen]
 impl Schema {
-    /// `kind` is AVRO, PROTOBUF or JSON. `imports` is `[name, text, name, text, …]`, with the indirect references too,
-    /// each once and before the schemas that need it.
+    /// `kind` is AVRO, PROTOBUF or JSON. `imports` is `[name, text, name, text, …]`, with the
+    /// indirect references too, each once and before the schemas that need it.
     #[wasm_bindgen(constructor)]
     pub fn new(kind: &str, text: &str, imports: Vec<String>) -> Result<Schema, JsError> {
         let imports: Vec<_> = imports
@@ -78,7 +84,8 @@ impl Schema {
         thrown(Parsed::new(kind, text, &imports).map(Self))
     }
 
-    /// One line of JSON for a key or value in which `schemaId`, given the same arguments, finds an id.
+    /// One line of JSON for a key or value in which `schemaId`, given the same arguments, finds an
+    /// id.
     /// With `keeps_names`, Protobuf's fields are named as in their file.
     pub fn decode(
         &self,
@@ -95,7 +102,8 @@ impl Schema {
         )
     }
 
-    /// The full name of the Protobuf message as which `decode` reads the same arguments. The other formats have none.
+    /// The full name of the Protobuf message as which `decode` reads the same arguments. The other
+    /// formats have none.
     #[wasm_bindgen(js_name = messageOf)]
     pub fn message_of(
         &self,
@@ -158,8 +166,9 @@ impl Schema {
     }
 }
 
-/// The schema that a key or value names: a number for `/schemas/ids/N`, or a string for `/schemas/guids/G`.
-/// `header` is the value of the record's header `__key_schema_id` or `__value_schema_id`.
+/// The schema that a key or value names: a number for `/schemas/ids/N`, or a string for
+/// `/schemas/guids/G`. `header` is the value of the record's header `__key_schema_id` or
+/// `__value_schema_id`.
 /// The first five of the `bytes` are enough.
 #[wasm_bindgen(js_name = schemaId, unchecked_return_type = "number | string | undefined")]
 pub fn schema_id(bytes: &[u8], header: Option<Vec<u8>>) -> JsValue {
@@ -170,8 +179,8 @@ pub fn schema_id(bytes: &[u8], header: Option<Vec<u8>>) -> JsValue {
     }
 }
 
-/// What can be read without a schema, with or without a prefix, as one line of JSON: the payload if it is JSON,
-/// Protobuf's fields by number, or else an array of the texts in it.
+/// What can be read without a schema, with or without a prefix, as one line of JSON: the payload if
+/// it is JSON, Protobuf's fields by number, or else an array of the texts in it.
 #[wasm_bindgen]
 pub fn readable(bytes: &[u8], header: Option<Vec<u8>>) -> Option<String> {
     match framing::split(bytes, header.as_deref()) {

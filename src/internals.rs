@@ -1,5 +1,6 @@
-//! The engine's paths that earlier releases exported. They keep compiling, but they are hidden from the docs, and this list
-//! does not grow. Code in this repository reaches newer items through their crates, as in `tabmq_log::intact_batches`.
+//! The engine's paths that earlier releases exported. They keep compiling, but they are hidden from
+//! the docs, and this list does not grow. Code in this repository reaches newer items through their
+//! crates, as in `tabmq_log::intact_batches`.
 #![allow(missing_docs)]
 
 #[doc(hidden)]

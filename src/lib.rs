@@ -2,7 +2,8 @@
 //!
 //! # In a web app
 //!
-//! [`Cluster`] runs each broker in a Web Worker and stores the records in IndexedDB. All tabs of the app share it.
+//! [`Cluster`] runs each broker in a Web Worker and stores the records in IndexedDB. All tabs of
+//! the app share it.
 //!
 //! ```no_run
 //! # async fn example() -> Result<(), tabmq::Error> {
@@ -18,7 +19,8 @@
 //! # Ok(()) }
 //! ```
 //!
-//! Build the app with Trunk or with `wasm-pack build --target web`. The same code runs in wasm-bindgen-test.
+//! Build the app with Trunk or with `wasm-pack build --target web`. The same code runs in
+//! wasm-bindgen-test.
 //!
 //! # In a native test
 //!

@@ -1,4 +1,5 @@
-//! See `jms_connection`. The first byte chooses the dialect of AMQP 1.0. Each frame of the server can be decoded.
+//! See `jms_connection`. The first byte chooses the dialect of AMQP 1.0. Each frame of the server
+//! can be decoded.
 
 use bytes::Bytes;
 use tabmq::jms::Context;

@@ -1,5 +1,6 @@
-//! Decodes the values, frames and messages of AMQP 1.0: any bytes give a value or an error, skipping a value ends where reading it
-//! does, and a decoded value can be encoded and decoded again.
+//! Decodes the values, frames and messages of AMQP 1.0: any bytes give a value or an error,
+//! skipping a value ends where reading it does, and a decoded value can be encoded and decoded
+//! again.
 
 use bytes::Bytes;
 use tabmq_amqp1::frame;

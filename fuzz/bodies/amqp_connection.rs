@@ -1,5 +1,6 @@
-//! Two AMQP connections to real queues, with any frames, bytes, waits, commits and blocks. The server sends only whole frames
-//! and does not spin, and when the connections have ended no message is held and no consumer is left.
+//! Two AMQP connections to real queues, with any frames, bytes, waits, commits and blocks. The
+//! server sends only whole frames and does not spin, and when the connections have ended no message
+//! is held and no consumer is left.
 
 use bytes::Bytes;
 use tabmq::amqp::Connection;
@@ -12,7 +13,8 @@ use tabmq::time::{Duration, Instant};
 
 use super::script::Script;
 
-/// The kinds of steps, in the low bits of a step's first byte. Bit 3 chooses the client, and the bits above the channel.
+/// The kinds of steps, in the low bits of a step's first byte. Bit 3 chooses the client, and the
+/// bits above the channel.
 const METHOD: u8 = 0;
 const CONTENT: u8 = 2;
 const BYTES: u8 = 3;

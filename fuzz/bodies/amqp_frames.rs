@@ -1,5 +1,5 @@
-//! Decodes AMQP's frames, methods, tables and properties: any bytes give a value or an error, chunks of any size give the
-//! same frames, and a decoded value can be encoded and decoded again.
+//! Decodes AMQP's frames, methods, tables and properties: any bytes give a value or an error,
+//! chunks of any size give the same frames, and a decoded value can be encoded and decoded again.
 
 use bytes::Bytes;
 use tabmq::amqp::frame::{self, ContentHeader, Frame, FrameError, Kind, Splitter};

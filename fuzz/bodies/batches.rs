@@ -1,4 +1,5 @@
-//! Decodes record batches: any bytes give records or an error, and all decoders agree on which batches are valid.
+//! Decodes record batches: any bytes give records or an error, and all decoders agree on which
+//! batches are valid.
 
 use bytes::Bytes;
 use tabmq::protocol::batch::{batches, validate_batch, validate_stored};

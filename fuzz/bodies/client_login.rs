@@ -1,5 +1,5 @@
-//! Sends any bytes of a broker to a client's SCRAM login. Unless they contain the signature of the one conversation that
-//! the seeds have, no byte passes between the client and the broker.
+//! Sends any bytes of a broker to a client's SCRAM login. Unless they contain the signature of the
+//! one conversation that the seeds have, no byte passes between the client and the broker.
 //!
 //! An input is the size of the pieces in which the bytes arrive, and then the bytes.
 
@@ -104,7 +104,8 @@ fn conversation() -> (Vec<u8>, String) {
 /// The inputs with which a run starts.
 pub fn seeds() -> Vec<Vec<u8>> {
     let (start, signature) = conversation();
-    // The last response must come in a later piece than the challenge, as it would from a real broker.
+    // The last response must come in a later piece than the challenge, as it would from a real
+    // broker.
     let seed = |(piece, session_ms): (usize, i64)| {
         [
             &[piece as u8 - 1],

@@ -1,5 +1,5 @@
-//! Decodes requests and responses: any bytes give a message or an error, with bounded memory, and a decoded message can
-//! be encoded and decoded again.
+//! Decodes requests and responses: any bytes give a message or an error, with bounded memory, and a
+//! decoded message can be encoded and decoded again.
 
 use bytes::Bytes;
 use tabmq::protocol::frame::FrameReader;

@@ -1,5 +1,5 @@
-//! Imports a topic's files, damaged or made up. Either they are refused with the name of a file and a position in it,
-//! or they contain what the importer reports.
+//! Imports a topic's files, damaged or made up. Either they are refused with the name of a file and
+//! a position in it, or they contain what the importer reports.
 
 use std::collections::BTreeMap;
 

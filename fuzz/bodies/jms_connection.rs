@@ -1,5 +1,6 @@
-//! Two connections of STOMP, OpenWire or AMQP 1.0 to real queues, with any frames, bytes, waits, commits and blocks. The server does not
-//! spin, and when the connections have ended no message is held, and no consumer and no temporary destination is left.
+//! Two connections of STOMP, OpenWire or AMQP 1.0 to real queues, with any frames, bytes, waits,
+//! commits and blocks. The server does not spin, and when the connections have ended no message is
+//! held, and no consumer and no temporary destination is left.
 
 use bytes::Bytes;
 use tabmq::jms::{Broker, Connection, Context, Wire};

@@ -1,8 +1,10 @@
-//! Sends any bytes to a running broker, on a connection that must log in. Unless they contain a valid login, the broker
-//! answers only the requests of a login, stores nothing, closes the connection in time, and goes on serving another
-//! client. No reason for a refusal has the password.
+//! Sends any bytes to a running broker, on a connection that must log in. Unless they contain a
+//! valid login, the broker answers only the requests of a login, stores nothing, closes the
+//! connection in time, and goes on serving another client. No reason for a refusal has the
+//! password.
 //!
-//! An input is a list of steps. A fuzzer can't find a SCRAM proof, so one step computes it, and may then damage it.
+//! An input is a list of steps. A fuzzer can't find a SCRAM proof, so one step computes it, and may
+//! then damage it.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -88,7 +90,8 @@ pub fn is_served(data: &[u8]) -> bool {
         ..
     } = client;
 
-    // The model: a login is valid from the first frame with the password, or with an intact proof of it.
+    // The model: a login is valid from the first frame with the password, or with an intact proof
+    // of it.
     let requests = frames(&sent);
     let plain = format!("\0alice\0{PASSWORD}");
     let is_valid = |frame: &&[u8]| {

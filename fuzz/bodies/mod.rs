@@ -1,5 +1,5 @@
-//! The bodies of the fuzz targets. Each takes bytes and panics if the code under test breaks a promise.
-//! `tests/native/fuzz_targets_hold.rs` runs them as well.
+//! The bodies of the fuzz targets. Each takes bytes and panics if the code under test breaks a
+//! promise. `tests/native/fuzz_targets_hold.rs` runs them as well.
 
 // Each target uses only one of these modules.
 #![allow(dead_code)]

@@ -1,4 +1,5 @@
-//! See `jms_connection`. Each message that the server dispatches has all fields of its type, and no more.
+//! See `jms_connection`. Each message that the server dispatches has all fields of its type, and no
+//! more.
 
 use tabmq::openwire::codec::{Reader, Writer};
 use tabmq::openwire::{OpenWire, types};

@@ -1,5 +1,5 @@
-//! Opens a log on damaged storage. Whatever the damage, the log opens and accepts records; it returns only records that
-//! were stored; and every missing record is reported or its read refused.
+//! Opens a log on damaged storage. Whatever the damage, the log opens and accepts records; it
+//! returns only records that were stored; and every missing record is reported or its read refused.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -105,8 +105,8 @@ fn damaged(script: &mut Script<'_>) {
     let mut found = storage.recovered().logs.remove(&ID).unwrap_or_default();
     let mut rows_lost = false;
     let mut chunks_gone = Vec::new();
-    // Changes each chunk at most once. Two changes could remove a seal and also change bytes that only the seal covers.
-    // Such a chunk would be read like one from before there were seals.
+    // Changes each chunk at most once. Two changes could remove a seal and also change bytes that
+    // only the seal covers. Such a chunk would be read like one from before there were seals.
     let mut hit = BTreeSet::new();
     for _ in 0..script.below(4) {
         let chunks = storage.chunks(ID);
@@ -126,7 +126,8 @@ fn damaged(script: &mut Script<'_>) {
                 });
             }
             1 => {
-                // Removes the last row, as if the transaction that rolled the segment had not been committed.
+                // Removes the last row, as if the transaction that rolled the segment had not been
+                // committed.
                 let gone: Vec<Offset> = found.rows.pop().map(|row| row.base).into_iter().collect();
                 rows_lost |= !gone.is_empty();
                 rewrite(&mut storage, Offset::ZERO, Offset::ZERO, gone);
@@ -164,7 +165,8 @@ fn damaged(script: &mut Script<'_>) {
     let (start, end) = (log.log_start_offset(), log.log_end_offset());
     let before = read_all(&log, &storage);
     tells_the_truth(&before, &stored);
-    // If compaction may have removed offsets, a missing chunk can't be distinguished from a compacted one.
+    // If compaction may have removed offsets, a missing chunk can't be distinguished from a
+    // compacted one.
     if !(sparse || rows_lost && !chunks_gone.is_empty()) {
         for (base, (next, _)) in stored.range(start..) {
             let cut = reports.iter().any(|report| report.end < *next);
@@ -372,8 +374,8 @@ fn read_all(log: &PartitionLog, storage: &FaultyStorage) -> Readable {
     readable
 }
 
-/// Checks that every batch read was stored. (Not for a batch whose checksum was changed to match: that is a forgery,
-/// not damage.)
+/// Checks that every batch read was stored. (Not for a batch whose checksum was changed to match:
+/// that is a forgery, not damage.)
 fn tells_the_truth(read: &Readable, stored: &Batches) {
     for (base, (_, bytes)) in &read.batches {
         let forged = stored

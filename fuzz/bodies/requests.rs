@@ -1,7 +1,9 @@
-//! Sends requests about transactions, consumer groups and share groups to a running broker. Whatever their fields are, the
-//! broker does not panic or loop, its responses can be read, and it starts again from what it has stored.
+//! Sends requests about transactions, consumer groups and share groups to a running broker.
+//! Whatever their fields are, the broker does not panic or loop, its responses can be read, and it
+//! starts again from what it has stored.
 //!
-//! An input is a list of requests, each after a byte with its length. An empty request lets time pass.
+//! An input is a list of requests, each after a byte with its length. An empty request lets time
+//! pass.
 
 use bytes::Bytes;
 use tabmq::broker::Broker;
@@ -57,7 +59,8 @@ pub fn refusals(data: &[u8]) -> Vec<Response> {
         .collect()
 }
 
-/// The valid requests of `tests/clients/kafka/beside-kafka/requests.txt`, as `WrongFields.java --frames` prints them.
+/// The valid requests of `tests/clients/kafka/beside-kafka/requests.txt`, as
+/// `WrongFields.java --frames` prints them.
 pub fn seeds() -> Vec<Vec<u8>> {
     let byte =
         |line: &str, at: usize| u8::from_str_radix(&line[at..at + 2], 16).expect("the file is hex");
@@ -70,7 +73,8 @@ pub fn seeds() -> Vec<Vec<u8>> {
     include_str!("requests.txt").lines().map(bytes).collect()
 }
 
-/// True for the keys of records, groups and transactions. Other requests may rightly stop the broker.
+/// True for the keys of records, groups and transactions. Other requests may rightly stop the
+/// broker.
 fn is_fuzzed(key: i16) -> bool {
     matches!(key, 0..=2 | 8..=16 | 22 | 24..=28 | 42 | 47 | 61 | 65 | 66 | 68 | 69 | 76..=79 | 83..=87 | 90..=92)
 }
@@ -182,7 +186,8 @@ impl Client {
         client
     }
 
-    /// `None` if the request waits for long, or the broker closes the connection. The next request then has a new one.
+    /// `None` if the request waits for long, or the broker closes the connection. The next request
+    /// then has a new one.
     fn ask(&mut self, version: i16, request: Request) -> Option<Response> {
         let (key, until) = (request.key(), self.world.now() + PAUSE);
         self.world.send(

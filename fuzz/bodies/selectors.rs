@@ -1,4 +1,5 @@
-//! Any text is a selector or is refused. A selector's work is bounded, and it never matches together with its negation.
+//! Any text is a selector or is refused. A selector's work is bounded, and it never matches
+//! together with its negation.
 
 use tabmq::selector::{CONVERTING, Operand, STEPS_MAX, Selector};
 
@@ -19,7 +20,8 @@ fn field(name: &str) -> Operand<'static> {
 
 pub fn run(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
-    // `--` begins a comment only if a line break follows, so the negation below must see the same ones.
+    // `--` begins a comment only if a line break follows, so the negation below must see the same
+    // ones.
     for (prefix, text) in [("", text.to_string()), (CONVERTING, format!("{text}\n"))] {
         let Ok(Some(selector)) = Selector::parse(&format!("{prefix}{text}")) else {
             continue;

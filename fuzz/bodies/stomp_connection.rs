@@ -1,4 +1,5 @@
-//! See `jms_connection`. The first byte chooses the dialect. No text of a client breaks a frame that another one gets.
+//! See `jms_connection`. The first byte chooses the dialect. No text of a client breaks a frame
+//! that another one gets.
 
 use tabmq::jms::Context;
 use tabmq::queue_sim::StompClient;

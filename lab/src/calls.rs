@@ -1,4 +1,5 @@
-//! What the page asks of a run, as JSON: `{ "seek": { "to": 1500 } }`. `www/js/lab/types.d.ts` has the answers.
+//! What the page asks of a run, as JSON: `{ "seek": { "to": 1500 } }`. `www/js/lab/types.d.ts` has
+//! the answers.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -21,7 +22,8 @@ use crate::{frames, guests, scene, why};
 
 /// How far a step looks ahead, in ms.
 const SEARCH_MS: i32 = 30_000;
-/// A run has settled after this time with nothing but routine, in ms: longer than any timeout of the Lab's brokers.
+/// A run has settled after this time with nothing but routine, in ms: longer than any timeout of
+/// the Lab's brokers.
 const QUIET_MS: i32 = 5000;
 /// The most facts in a list.
 const LISTED_MAX: usize = 400;
@@ -282,7 +284,8 @@ impl Run {
                     .frame()
                     .is_some_and(|frame| frame.answers == Some(request))
             });
-            // The input of the turn in which a parked request was answered is what it has waited for.
+            // The input of the turn in which a parked request was answered is what it has waited
+            // for.
             let awaited = response
                 .and_then(|response| response.cause)
                 .filter(|cause| *cause != request);
@@ -314,7 +317,8 @@ impl Run {
         self.list(self.facts().iter().map(Rc::as_ref).filter(concerns))
     }
 
-    /// Everything that happened to a record, with the commit by which each group has left it behind.
+    /// Everything that happened to a record, with the commit by which each group has left it
+    /// behind.
     fn trace(&self, record: RecordId) -> Value {
         let (mut place, mut groups) = (None, BTreeSet::new());
         self.list(self.facts().iter().map(Rc::as_ref).filter(|fact| {
@@ -361,7 +365,8 @@ impl Run {
             .collect()
     }
 
-    /// A fact with its records as people know them. A frame that was dropped has no time of arrival.
+    /// A fact with its records as people know them. A frame that was dropped has no time of
+    /// arrival.
     fn shown(&self, fact: &Fact) -> Value {
         let mut json = json!(fact);
         let entries = || {
@@ -402,7 +407,8 @@ fn latest(
         .rev()
 }
 
-/// `kind` is `any`, `frame`, `storage`, `decision`, or the type of a decision such as `brokerFenced`.
+/// `kind` is `any`, `frame`, `storage`, `decision`, or the type of a decision such as
+/// `brokerFenced`.
 fn is_of(kind: &str, fact: &Fact) -> bool {
     match kind {
         "any" => {

@@ -25,8 +25,8 @@ pub type Time = Whole<0, TIME_MAX>;
 pub type Pace = Whole<5, 60_000>;
 pub type Count = Whole<0, 5000>;
 
-/// What a command or a figure needs. A file has the earliest version that can hold it, so that earlier builds refuse only
-/// what they can't play.
+/// What a command or a figure needs. A file has the earliest version that can hold it, so that
+/// earlier builds refuse only what they can't play.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Feature {
     Kafka,
@@ -69,7 +69,8 @@ pub struct Timed {
 }
 
 impl Timed {
-    /// Reads `{ "at": 100, "do": "crash", "broker": 1 }`. `at` counts from `begin`, and is 0 by default.
+    /// Reads `{ "at": 100, "do": "crash", "broker": 1 }`. `at` counts from `begin`, and is 0 by
+    /// default.
     pub fn read(json: &Value, begin: i32) -> Read<Self> {
         let mut fields = json
             .as_object()
@@ -424,7 +425,8 @@ fn text_of(json: &Value) -> String {
         .map_or_else(|| json.to_string(), str::to_owned)
 }
 
-/// The name of a client, a topic, a group or a key: short enough for the picture, and one word in a check.
+/// The name of a client, a topic, a group or a key: short enough for the picture, and one word in a
+/// check.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
 #[serde(try_from = "String")]
 pub struct Name(Rc<str>);

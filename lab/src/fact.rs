@@ -1,4 +1,5 @@
-//! A fact: one thing that happened in a run. `www/js/lab/types.d.ts` has the same shapes for the page.
+//! A fact: one thing that happened in a run. `www/js/lab/types.d.ts` has the same shapes for the
+//! page.
 
 use std::rc::Rc;
 
@@ -125,7 +126,8 @@ pub enum What {
     Committed {
         place: Place,
     },
-    /// A new leader lacks these records, the first one at `place`. `acked` of them were acknowledged.
+    /// A new leader lacks these records, the first one at `place`. `acked` of them were
+    /// acknowledged.
     Lost {
         place: Place,
         acked: usize,
@@ -233,7 +235,8 @@ impl Fact {
         }
     }
 
-    /// True if the quorum, the controller, a coordinator or a log has decided something that a learner can see.
+    /// True if the quorum, the controller, a coordinator or a log has decided something that a
+    /// learner can see.
     pub fn is_decision(&self) -> bool {
         use ClusterEvent::*;
         match self.event() {
@@ -263,7 +266,8 @@ impl Fact {
         }
     }
 
-    /// True for a command that a person gave. The page's other views may send thousands of requests.
+    /// True for a command that a person gave. The page's other views may send thousands of
+    /// requests.
     pub fn is_order(&self) -> bool {
         let What::Command { command } = &self.what else {
             return false;

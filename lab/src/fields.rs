@@ -1,4 +1,5 @@
-//! The commands' fields as data, from which the page builds its forms and fits a setup into the Lab.
+//! The commands' fields as data, from which the page builds its forms and fits a setup into the
+//! Lab.
 //!
 //! The macros declare a type as usual, and describe it too. A field's default follows `=` as JSON.
 

@@ -1,5 +1,5 @@
-//! Figures of a stage, such as `lost:shop`, and checks on them, such as `lost > 0 and isr:orders-0 == 2`. `docs/dev/lessons.md`
-//! lists the figures.
+//! Figures of a stage, such as `lost:shop`, and checks on them, such as
+//! `lost > 0 and isr:orders-0 == 2`. `docs/dev/lessons.md` lists the figures.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -150,7 +150,8 @@ impl Figure {
         }
     }
 
-    /// False if the stage has nothing by the subject's name. The figure would be 0 whatever happens.
+    /// False if the stage has nothing by the subject's name. The figure would be 0 whatever
+    /// happens.
     pub fn has_subject(&self, stage: &Stage) -> bool {
         use Measure::*;
         let ledger = &stage.lab.ledger;
@@ -500,7 +501,8 @@ impl Figure {
     }
 }
 
-/// True if a group has committed an offset behind a record that no member has processed or is about to.
+/// True if a group has committed an offset behind a record that no member has processed or is about
+/// to.
 pub fn is_skipped(
     stage: &Stage,
     name: &Name,
@@ -523,8 +525,8 @@ pub fn is_skipped(
             .any(|actor| actor.group() == Some(name) && actor.holds(slot.record))
 }
 
-/// Each time that a group processed a record for the first time, or not for the first time. Two copies of one original
-/// are the same record for whoever gets them.
+/// Each time that a group processed a record for the first time, or not for the first time. Two
+/// copies of one original are the same record for whoever gets them.
 fn processed(ledger: &Ledger, group: &Reading, first: bool) -> Vec<RecordId> {
     let mut seen = BTreeSet::new();
     let each = group
@@ -593,7 +595,8 @@ fn tally<'a>(records: impl Iterator<Item = (Option<Place>, &'a Entry)>) -> Count
     }
 }
 
-/// The first and the last value of each range without a gap. One range more than `RANGES_MAX` says that there are more.
+/// The first and the last value of each range without a gap. One range more than `RANGES_MAX` says
+/// that there are more.
 fn ranges(mut values: Vec<i64>) -> Vec<[i64; 2]> {
     values.sort_unstable();
     values.dedup();

@@ -1,5 +1,6 @@
-//! Clients outside the world: those of the page's other views. A request that changes something is a command of the
-//! script. A request that only reads is answered by a copy of the world, so that looking changes nothing.
+//! Clients outside the world: those of the page's other views. A request that changes something is
+//! a command of the script. A request that only reads is answered by a copy of the world, so that
+//! looking changes nothing.
 
 use std::collections::BTreeMap;
 
@@ -93,8 +94,8 @@ fn reads_if_exist(request: &Request) -> Option<Vec<&str>> {
     }
 }
 
-/// Moves the timestamps of a Produce's new records from the browser's clock to the brokers', in ms since the epoch.
-/// Otherwise the brokers would refuse the records, or delete them for their age.
+/// Moves the timestamps of a Produce's new records from the browser's clock to the brokers', in ms
+/// since the epoch. Otherwise the brokers would refuse the records, or delete them for their age.
 pub fn restamp(frame: &Bytes, from: i64, to: i64) -> Option<Bytes> {
     let request = decode_request(body(frame)).ok()?;
     let Request::Produce(mut produce) = request.body else {

@@ -10,7 +10,8 @@ use serde_json::Value;
 /// A mistake in a script, a lesson or a call. Nothing of the input was done.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct InputError {
-    /// The path to the mistake, such as `steps[1].commands[0].broker`. Empty for the input as a whole.
+    /// The path to the mistake, such as `steps[1].commands[0].broker`. Empty for the input as a
+    /// whole.
     pub place: String,
     /// What is wrong.
     pub what: String,
@@ -68,8 +69,8 @@ pub fn read<T: DeserializeOwned>(json: &Value) -> Read<T> {
         .map_err(|error| InputError::new(error.path().to_string().trim_matches('.'), error.inner()))
 }
 
-/// Reads a whole file of version 1 to `newest`. The version is checked first: a later one may have fields that this
-/// build does not know.
+/// Reads a whole file of version 1 to `newest`. The version is checked first: a later one may have
+/// fields that this build does not know.
 pub fn read_versioned<T: DeserializeOwned>(json: &Value, newest: u64) -> Read<T> {
     let mut json = json.clone();
     match json

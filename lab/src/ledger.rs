@@ -1,5 +1,5 @@
-//! The ledger: for each record the producer's result, the offset in the log, and each group's deliveries. Every figure
-//! and verdict comes from here.
+//! The ledger: for each record the producer's result, the offset in the log, and each group's
+//! deliveries. Every figure and verdict comes from here.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,8 @@ use tabmq_protocol::ApiKey;
 use crate::command::{Content, Name};
 use crate::fact::{Fact, Node, Place, RecordId, is_internal, type_of};
 
-/// A record that was sent with acks=0 is under way for at most this long, in ms. Later it counts as missing.
+/// A record that was sent with acks=0 is under way for at most this long, in ms. Later it counts as
+/// missing.
 const UNDER_WAY_MS: i32 = 100;
 
 #[derive(Clone, Default)]
@@ -33,7 +34,8 @@ pub struct Ledger {
 pub struct Entry {
     /// `None` for a record that no producer of the Lab sent, such as a dead letter.
     pub producer: Option<Name>,
-    /// Among the records that were sent to its topic, from 1. A copy has the number of its original.
+    /// Among the records that were sent to its topic, from 1. A copy has the number of its
+    /// original.
     pub number: i32,
     pub topic: TopicName,
     pub key: Option<Name>,
@@ -44,7 +46,8 @@ pub struct Entry {
     pub told: Told,
     /// Where the record is, or was last.
     pub place: Option<Place>,
-    /// The partition that the producer has reported. With acks=0 the record may never have arrived there.
+    /// The partition that the producer has reported. With acks=0 the record may never have arrived
+    /// there.
     pub sent_to: Option<i32>,
     /// How often the record is in its partition. What retention or compaction deleted still counts.
     pub copies: u32,

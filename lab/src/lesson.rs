@@ -1,5 +1,5 @@
-//! A lesson: steps with commands, played once for each setting of one knob. The cluster answers the lesson's question.
-//! `docs/dev/lessons.md` has the format.
+//! A lesson: steps with commands, played once for each setting of one knob. The cluster answers the
+//! lesson's question. `docs/dev/lessons.md` has the format.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -14,8 +14,9 @@ use crate::input::{InputError, Read, Whole, parse, read, read_versioned, require
 use crate::run::Run;
 use crate::script::Script;
 
-/// The newest version of lessons. Version 1 has no `layers`, and the page shows it with all of them. For the
-/// later ones see `Feature`; a `comparison` needs version 4, and its `settings` and a run's `advice` need 5.
+/// The newest version of lessons. Version 1 has no `layers`, and the page shows it with all of
+/// them. For the later ones see `Feature`; a `comparison` needs version 4, and its `settings` and a
+/// run's `advice` need 5.
 const VERSION: u64 = 6;
 
 /// A text by language.
@@ -168,7 +169,8 @@ pub struct Outcome {
     pub goals: Vec<Vec<usize>>,
     /// For each row of the comparison: the findings whose checks hold at the end.
     pub findings: Vec<Vec<usize>>,
-    /// At the end: the figures that the lesson names in `figures`, in its verdicts and in its findings.
+    /// At the end: the figures that the lesson names in `figures`, in its verdicts and in its
+    /// findings.
     pub figures: BTreeMap<String, Count>,
 }
 
@@ -259,7 +261,8 @@ impl Lesson {
         Ok(lesson)
     }
 
-    /// Plays every run. Fails if a command is refused, or if a figure is about something that no run has.
+    /// Plays every run. Fails if a command is refused, or if a figure is about something that no
+    /// run has.
     pub fn play(&self) -> Read<Vec<Outcome>> {
         let named = self.named_figures()?;
         let answers = self
@@ -326,8 +329,8 @@ impl Lesson {
         }
     }
 
-    /// Fails unless each run has given the answer that the file says and one finding for each row of the comparison, and
-    /// each goal is met where the file says.
+    /// Fails unless each run has given the answer that the file says and one finding for each row
+    /// of the comparison, and each goal is met where the file says.
     pub fn confirm(&self, outcomes: &[Outcome]) -> Read<()> {
         for (index, (run, outcome)) in self.runs.iter().zip(outcomes).enumerate() {
             let what = match &outcome.answers[..] {
@@ -411,7 +414,8 @@ impl Lesson {
             .map_or(Ok((run, goals)), Err)
     }
 
-    /// The commands of a run, each with its place in the file, and whether the cluster may refuse it.
+    /// The commands of a run, each with its place in the file, and whether the cluster may refuse
+    /// it.
     fn commands(&self, run: usize) -> Read<Vec<(String, Rc<Timed>, bool)>> {
         let (mut commands, mut begin) = (Vec::new(), 1);
         for (number, step) in self.steps.iter().enumerate() {
@@ -486,7 +490,8 @@ impl Lesson {
             .collect()
     }
 
-    /// The figures in `figures`, and as `{lost}`, `{#lost}` or `{@lost}` in verdicts and findings: place, name, figure.
+    /// The figures in `figures`, and as `{lost}`, `{#lost}` or `{@lost}` in verdicts and findings:
+    /// place, name, figure.
     fn named_figures(&self) -> Read<Vec<(String, &str, Figure)>> {
         let listed = self
             .figures

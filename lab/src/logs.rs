@@ -1,5 +1,5 @@
-//! Keeps the ledger's partitions equal to the logs of their leaders. It reads the logs themselves, so "in the log" and
-//! "lost" depend on nothing that a broker or a client claims.
+//! Keeps the ledger's partitions equal to the logs of their leaders. It reads the logs themselves,
+//! so "in the log" and "lost" depend on nothing that a broker or a client claims.
 
 use std::collections::BTreeSet;
 
@@ -119,7 +119,8 @@ impl Leader<'_> {
         }
     }
 
-    /// Removes the records that a new leader does not have. Returns the offset behind the last one that stays.
+    /// Removes the records that a new leader does not have. Returns the offset behind the last one
+    /// that stays.
     fn drop_diverging(&mut self, now: &Progress) -> Offset {
         let slots = &mut self.partition.slots;
         let differs = |offset: Offset, slot: &Slot| {

@@ -47,7 +47,8 @@ impl Observed {
     /// Takes note of everything that the world has done since the last call.
     pub fn observe(&mut self) {
         let mut reports = self.world.take_reports().into_iter().peekable();
-        // First the input, then what it did to the logs, and then the frames that tell others of it.
+        // First the input, then what it did to the logs, and then the frames that tell others of
+        // it.
         let is_input = |report: &Tapped| {
             matches!(
                 report,

@@ -24,7 +24,8 @@ pub const GROUP: i8 = 32;
 #[derive(Clone)]
 pub struct Operator {
     pub line: Line<Admin>,
-    /// The command of each call that has no result yet. For a seek also the consumer that waits for the offsets.
+    /// The command of each call that has no result yet. For a seek also the consumer that waits for
+    /// the offsets.
     calls: BTreeMap<CallId, (FactId, Option<Name>)>,
     /// The topics that commands have asked for, unless the cluster has refused.
     pub topics: BTreeMap<FactId, Name>,
@@ -50,7 +51,8 @@ impl Operator {
             .insert(self.line.call(lab, call), (command, None));
     }
 
-    /// Partition 0 begins on the first broker, partition 1 on the second: a lesson can say who leads.
+    /// Partition 0 begins on the first broker, partition 1 on the second: a lesson can say who
+    /// leads.
     pub fn creation(
         &mut self,
         command: FactId,

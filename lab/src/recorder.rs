@@ -14,7 +14,8 @@ use crate::command::Name;
 use crate::fact::{About, Fact, FactId, Frame, Node, RecordId, What, run_time};
 use crate::frames;
 
-/// The most unanswered requests that are remembered for a connection. With acks=0 none is ever answered.
+/// The most unanswered requests that are remembered for a connection. With acks=0 none is ever
+/// answered.
 const UNANSWERED_MAX: usize = 64;
 
 #[derive(Clone, Default)]

@@ -10,7 +10,8 @@ use crate::queues::{BINDINGS_MAX, DESTINATIONS_MAX, NAMES_MAX};
 use crate::service::{OUTPUTS_MAX, Service};
 use crate::stage::CLIENTS_MAX;
 
-/// Each command's fields, the limits of a run, and the reserved names: `Rules` in `www/js/lab/types.d.ts`.
+/// Each command's fields, the limits of a run, and the reserved names: `Rules` in
+/// `www/js/lab/types.d.ts`.
 pub fn rules() -> Value {
     let mut commands = Map::new();
     for name in Command::names() {

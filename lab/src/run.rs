@@ -1,7 +1,8 @@
 //! A run: a script, the stage at the time on the clock, and what is needed to go to any other time.
 //!
-//! To go back, the run takes the last copy of the stage from before that time, and plays on from there. Facts are kept
-//! once, outside the copies: playing the same time again gives the same facts.
+//! To go back, the run takes the last copy of the stage from before that time, and plays on from
+//! there. Facts are kept once, outside the copies: playing the same time again gives the same
+//! facts.
 
 use std::rc::Rc;
 
@@ -88,8 +89,8 @@ impl Run {
         &self.journal[..self.stage.lab.recorder.count]
     }
 
-    /// Plays until `found` accepts the stage and the facts of its last ms. If that does not happen within `within_ms`,
-    /// the clock stays where it was.
+    /// Plays until `found` accepts the stage and the facts of its last ms. If that does not happen
+    /// within `within_ms`, the clock stays where it was.
     pub(crate) fn find(
         &mut self,
         within_ms: i32,
@@ -106,8 +107,8 @@ impl Run {
         false
     }
 
-    /// Adds a command for the next ms, or `at` ms after it, and lets one ms pass. Later commands stay. A command that is
-    /// refused at once is not added.
+    /// Adds a command for the next ms, or `at` ms after it, and lets one ms pass. Later commands
+    /// stay. A command that is refused at once is not added.
     pub(crate) fn add(&mut self, command: &Value) -> Read<()> {
         let has_room = self.stage.limit().is_none() && self.script.commands.len() < COMMANDS_MAX;
         require(

@@ -23,7 +23,8 @@ const ORDER_MAX: usize = 30;
 /// How many of a partition's last lost records are drawn.
 const LOST_MAX: usize = 12;
 
-/// The cluster with its clients. Each partition has `cells` offsets: its last ones, or those `back` offsets earlier.
+/// The cluster with its clients. Each partition has `cells` offsets: its last ones, or those `back`
+/// offsets earlier.
 pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
     let (controller, voters) = (stage.controller(), stage.voters());
     let brokers = stage.hosts.ids().map(|id| {
@@ -70,7 +71,8 @@ pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
     scene
 }
 
-/// The ledger's figures for each producer, topic and group, and for each publisher, queue and worker.
+/// The ledger's figures for each producer, topic and group, and for each publisher, queue and
+/// worker.
 pub fn ledger(stage: &Stage) -> Value {
     use Measure::*;
     let row = |kind, name: &str, measures: &[Measure]| {
@@ -252,7 +254,8 @@ fn partition(
     })
 }
 
-/// The last records that are gone although somebody counted on them: lost, missing, or deleted unread.
+/// The last records that are gone although somebody counted on them: lost, missing, or deleted
+/// unread.
 fn lost(stage: &Stage, tp: &TopicPartition, known: &Partition) -> Vec<Value> {
     let records = stage.lab.ledger.records.iter().enumerate();
     let vanished = records

@@ -14,7 +14,8 @@ use crate::input::{InputError, Read, read, read_versioned, require, whole};
 const VERSION: u64 = 5;
 pub const COMMANDS_MAX: usize = 5000;
 
-/// Beyond the profile `lab`: whatever a lesson waits for happens within seconds, and nothing happens unasked.
+/// Beyond the profile `lab`: whatever a lesson waits for happens within seconds, and nothing
+/// happens unasked.
 const CONFIGS: [(&str, &str); 17] = [
     ("auto.leader.rebalance.enable", "false"),
     ("errors.deadletterqueue.auto.create.topics.enable", "true"),
@@ -158,7 +159,8 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// By default the last three brokers: topics begin on the first ones, which lessons like to crash.
+    /// By default the last three brokers: topics begin on the first ones, which lessons like to
+    /// crash.
     pub fn voters(&self) -> Vec<BrokerId> {
         let last = self.brokers.0;
         match &self.voters {

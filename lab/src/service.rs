@@ -1,4 +1,5 @@
-//! The fields that make a client's command a service, on any broker. `docs/dev/lessons.md` explains each.
+//! The fields that make a client's command a service, on any broker. `docs/dev/lessons.md` explains
+//! each.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -104,8 +105,8 @@ impl Service {
         self.skips || self.dead_letters.is_some()
     }
 
-    /// Where a message goes after its last attempt, and the route of those copies. A route lists the services that a
-    /// message has passed, so that it goes around a cycle only once.
+    /// Where a message goes after its last attempt, and the route of those copies. A route lists
+    /// the services that a message has passed, so that it goes around a cycle only once.
     pub fn onward(&self, route: &str, has_failed: bool) -> (&[Target], Name) {
         if has_failed {
             return (self.dead_letters.as_slice(), Name::of(route));

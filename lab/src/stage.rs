@@ -1,4 +1,5 @@
-//! Everything that exists at one moment of a run. A copy of a stage goes on exactly as the original would.
+//! Everything that exists at one moment of a run. A copy of a stage goes on exactly as the original
+//! would.
 
 use std::rc::Rc;
 
@@ -27,8 +28,8 @@ const BOOT_MS: i32 = 2500;
 const BOOTS_MAX: u64 = 100;
 /// The time in which the timer of the last voter starts the first election, and that election ends.
 const HEAD_START_MS: i32 = 300;
-/// A message or a storage operation takes from this time to twice as long, in ms. So a cause and its effect on another
-/// node are never in the same ms, and a step of the clock can show each.
+/// A message or a storage operation takes from this time to twice as long, in ms. So a cause and
+/// its effect on another node are never in the same ms, and a step of the clock can show each.
 const LATENCY_MS: i32 = 3;
 pub const CLIENTS_MAX: usize = 24;
 const RECORDS_MAX: usize = 5000;
@@ -52,8 +53,9 @@ pub struct Stage {
 impl Stage {
     /// A running cluster, 1 ms before the run begins.
     ///
-    /// The winner of an election depends on the seed, but the text of a lesson names brokers. So clusters are started with one seed after the
-    /// other, until the last voter wins the first election.
+    /// The winner of an election depends on the seed, but the text of a lesson names brokers. So
+    /// clusters are started with one seed after the other, until the last voter wins the first
+    /// election.
     pub fn boot(script: &Script) -> Read<Self> {
         let wanted = script.cluster.voters().pop();
         for attempt in 0..BOOTS_MAX {

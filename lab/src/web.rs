@@ -1,4 +1,5 @@
-//! The wasm's entry points. Everything crosses as JSON text; a mistake is thrown as the JSON of an `InputError`.
+//! The wasm's entry points. Everything crosses as JSON text; a mistake is thrown as the JSON of an
+//! `InputError`.
 
 use serde_json::json;
 use wasm_bindgen::prelude::*;

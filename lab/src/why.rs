@@ -1,8 +1,9 @@
 //! Goes back from a fact to its cause, step by step.
 //!
-//! Each fact knows the input of its turn. That is not always the reason: the controller announces a decision when a
-//! follower's fetch has committed it, and it fences a broker because of a heartbeat that did *not* come. For such facts
-//! the rules here search the journal for what Kafka's design names as the reason.
+//! Each fact knows the input of its turn. That is not always the reason: the controller announces a
+//! decision when a follower's fetch has committed it, and it fences a broker because of a heartbeat
+//! that did *not* come. For such facts the rules here search the journal for what Kafka's design
+//! names as the reason.
 
 use std::rc::Rc;
 
@@ -17,7 +18,8 @@ use crate::fact::{About, Fact, FactId, Frame, Node, Process, What};
 use crate::frames::committing_group;
 
 const STEPS_MAX: usize = 24;
-/// The controller commits a decision within this time after its request, in ms, unless the quorum is in trouble.
+/// The controller commits a decision within this time after its request, in ms, unless the quorum
+/// is in trouble.
 const DECISION_MS: i32 = 500;
 
 /// How a fact explains the one before it in the chain.
@@ -105,7 +107,8 @@ pub fn last_change<'a>(
             .iter()
             .map(Rc::as_ref)
             .filter(|fact| epoch(fact) == Some(newest));
-        // A controller that is replaced before the commit never announces its decision. Then only replicas tell of it.
+        // A controller that is replaced before the commit never announces its decision. Then only
+        // replicas tell of it.
         let is_announced = |fact: &&Fact| matches!(fact.event(), Some(PartitionChanged { elected, .. }) if *elected || matches!(property, Property::Isr));
         return reports
             .clone()

@@ -345,7 +345,8 @@ fn a_wrong_command_says_where_and_changes_nothing() {
     }
 }
 
-/// A lesson of the course, with what its texts claim as its goals. `lesson-checks.json` has `[run, step, check]` for each.
+/// A lesson of the course, with what its texts claim as its goals. `lesson-checks.json` has
+/// `[run, step, check]` for each.
 fn with_checks(id: &str) -> Value {
     let checks: Value = serde_json::from_str(include_str!("lesson-checks.json")).unwrap();
     let text = std::fs::read_to_string(format!("{LESSONS}/{id}.json")).unwrap();

@@ -1,8 +1,10 @@
-//! Rewrites a schema's JSON so that all spellings of one schema are equal. Unlike Avro's Parsing Canonical Form, this
-//! keeps docs, defaults and other attributes. A full name always has a dot here: `.Order` has no namespace.
+//! Rewrites a schema's JSON so that all spellings of one schema are equal. Unlike Avro's Parsing
+//! Canonical Form, this keeps docs, defaults and other attributes. A full name always has a dot
+//! here: `.Order` has no namespace.
 //!
-//! apache-avro gets only the outline, without those attributes. It would copy a type for each alias, take exponential
-//! time for some defaults, and refuse aliases, defaults and logical types that Java accepts.
+//! apache-avro gets only the outline, without those attributes. It would copy a type for each
+//! alias, take exponential time for some defaults, and refuse aliases, defaults and logical types
+//! that Java accepts.
 
 use crate::json_schema::text::{excerpt, read_schema};
 use serde_json::{Map, Value};
@@ -26,7 +28,8 @@ pub struct Rewriter {
 }
 
 impl Rewriter {
-    /// Rewrites `schema` and returns its outline. What is malformed is left for the parser to report.
+    /// Rewrites `schema` and returns its outline. What is malformed is left for the parser to
+    /// report.
     pub fn rewrite(&mut self, schema: &mut Value, namespace: &str) -> Result<Value, String> {
         match schema {
             Value::String(name) if !PRIMITIVES.contains(&name.as_str()) => {

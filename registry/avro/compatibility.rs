@@ -1,5 +1,6 @@
-//! The specification's schema resolution, with the verdicts of Java's `SchemaCompatibility`. It ignores logical types.
-//! Unlike there, a default counts only if it fits its type, since a reader fails on any other.
+//! The specification's schema resolution, with the verdicts of Java's `SchemaCompatibility`. It
+//! ignores logical types. Unlike there, a default counts only if it fits its type, since a reader
+//! fails on any other.
 
 use super::search::Search;
 use super::types::{Field, Id, Positions, Type, Union, list};
@@ -135,7 +136,8 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    /// If a branch matches but cannot read the data, its problems say more than Java's `MISSING_UNION_BRANCH`.
+    /// If a branch matches but cannot read the data, its problems say more than Java's
+    /// `MISSING_UNION_BRANCH`.
     fn union(&mut self, union: &Union, reader: Id, writer: Id) -> Result<(), String> {
         self.search.spend(union.branches.len())?;
         let mut last = None;

@@ -1,9 +1,11 @@
-//! The logical type `decimal`: an integer in big-endian two's complement, divided by 10 to the power of the scale.
+//! The logical type `decimal`: an integer in big-endian two's complement, divided by 10 to the
+//! power of the scale.
 
 use num_bigint::{BigInt, Sign};
 use serde_json::Value;
 
-/// The most digits, and the most bytes. Longer decimals stay bytes, since the conversion takes quadratic time.
+/// The most digits, and the most bytes. Longer decimals stay bytes, since the conversion takes
+/// quadratic time.
 const LENGTH_MAX: usize = 1000;
 
 /// What `bytes` or a `fixed` hold.
@@ -89,7 +91,8 @@ impl Decimal {
     }
 }
 
-/// A JSON number times 10 to the power of `scale`, if that is an integer of at most `precision` digits.
+/// A JSON number times 10 to the power of `scale`, if that is an integer of at most `precision`
+/// digits.
 pub fn unscaled(number: &str, scale: usize, precision: usize) -> Option<String> {
     let (sign, number) = number.split_at(number.starts_with('-').into());
     let (mantissa, exponent) = number.split_once(['e', 'E']).unwrap_or((number, "0"));

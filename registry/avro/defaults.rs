@@ -1,4 +1,5 @@
-//! Whether a field's default fits its type. It is as lenient as Java's check, except for the symbols of an enum.
+//! Whether a field's default fits its type. It is as lenient as Java's check, except for the
+//! symbols of an enum.
 
 use super::search::Search;
 use super::types::{Field, Id, Type};

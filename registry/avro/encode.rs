@@ -1,4 +1,5 @@
-//! From JSON to Avro's binary encoding. The JSON is split one level at a time, so numbers keep every digit.
+//! From JSON to Avro's binary encoding. The JSON is split one level at a time, so numbers keep
+//! every digit.
 
 use super::Fault;
 use super::decimal::{Content, Decimal, unscaled};
@@ -15,7 +16,8 @@ type Members<'a> = BTreeMap<String, &'a RawValue>;
 pub(super) struct Encoder<'a> {
     pub types: &'a [Type],
     pub out: Vec<u8>,
-    /// The work that is left, in bytes of JSON. Nested unions and defaults could take exponential time.
+    /// The work that is left, in bytes of JSON. Nested unions and defaults could take exponential
+    /// time.
     budget: usize,
     /// In a default, a union's value has no label and belongs to the first branch that it fits.
     is_in_default: bool,
@@ -303,7 +305,8 @@ impl<'a> Encoder<'a> {
 }
 
 fn read<'a, T: Deserialize<'a>>(json: &'a str) -> Result<T, Fault> {
-    // The syntax and the shape are known to be right, but a string may have half of a surrogate pair.
+    // The syntax and the shape are known to be right, but a string may have half of a surrogate
+    // pair.
     serde_json::from_str(json).map_err(|_| "is not valid Unicode".into())
 }
 
@@ -313,8 +316,9 @@ fn integer(json: &str) -> Option<i64> {
         .or_else(|| unscaled(json, 0, 19)?.parse().ok())
 }
 
-/// Whether a string could be meant as text. It is not if all of it is escaped, if it has a control character besides
-/// white space, or if it has only accented letters, which are the bytes of small negative numbers.
+/// Whether a string could be meant as text. It is not if all of it is escaped, if it has a control
+/// character besides white space, or if it has only accented letters, which are the bytes of small
+/// negative numbers.
 fn is_text(json: &str) -> bool {
     let Ok(text) = read::<String>(json) else {
         return false;

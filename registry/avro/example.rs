@@ -1,4 +1,5 @@
-//! A value for a user to fill in. It is written in binary and decoded, so it looks like any other record.
+//! A value for a user to fill in. It is written in binary and decoded, so it looks like any other
+//! record.
 
 use super::Schema;
 use super::decimal::Content;

@@ -1,4 +1,5 @@
-//! What is equal for the schemas that Java prints alike, whether their types are references or written out.
+//! What is equal for the schemas that Java prints alike, whether their types are references or
+//! written out.
 
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;

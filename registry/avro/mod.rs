@@ -1,8 +1,9 @@
-//! Schemas of the type AVRO. apache-avro parses them. Its compatibility check follows neither named types nor their
-//! aliases, and its codec has no JSON that keeps the order of fields and every digit, so those are written here.
+//! Schemas of the type AVRO. apache-avro parses them. Its compatibility check follows neither named
+//! types nor their aliases, and its codec has no JSON that keeps the order of fields and every
+//! digit, so those are written here.
 //!
-//! Records are shown in Avro's JSON encoding, except that a decimal is a number, and that a union's value names its
-//! branch only if it would be ambiguous otherwise.
+//! Records are shown in Avro's JSON encoding, except that a decimal is a number, and that a union's
+//! value names its branch only if it would be ambiguous otherwise.
 
 mod canonical;
 mod compatibility;

@@ -1,4 +1,5 @@
-//! Parses a schema with apache-avro, and joins the result with the attributes that its outline lacks.
+//! Parses a schema with apache-avro, and joins the result with the attributes that its outline
+//! lacks.
 
 use super::Schema;
 use super::canonical::Rewriter;
@@ -25,7 +26,8 @@ pub fn parse(text: &str, imports: &[Import]) -> Result<Schema, String> {
         fields.push(field);
         sources.push(source);
     }
-    // As fields of one record, the schemas are parsed in order. `parse_list` takes the order of a hash map.
+    // As fields of one record, the schemas are parsed in order. `parse_list` takes the order of a
+    // hash map.
     let mut all = json!({ "type": "record", "name": "tabmq.Schemas" });
     all["fields"] = fields.into();
     let all = Parsed::parse(all)
@@ -157,7 +159,8 @@ fn aliases(source: &Value) -> Vec<String> {
         .collect()
 }
 
-/// Java accepts the letters of every script. Before 1.12 it accepted any namespace, and many have hyphens.
+/// Java accepts the letters of every script. Before 1.12 it accepted any namespace, and many have
+/// hyphens.
 struct JavaNames;
 
 impl JavaNames {

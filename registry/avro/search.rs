@@ -93,7 +93,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Takes the problems since `mark`. If there are any, it forgets what was assumed to be compatible since then.
+    /// Takes the problems since `mark`. If there are any, it forgets what was assumed to be
+    /// compatible since then.
     pub fn take_since(&mut self, mark: Mark) -> Vec<Problem> {
         if self.problems.len() > mark.problems {
             for types in self.trail.drain(mark.trail..) {

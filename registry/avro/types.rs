@@ -57,7 +57,8 @@ pub struct Field {
 pub struct Union {
     pub branches: Vec<Id>,
     pub by_label: Positions,
-    /// For each `Shape`, the positions of its branches. Those that keep a value most exactly come first.
+    /// For each `Shape`, the positions of its branches. Those that keep a value most exactly come
+    /// first.
     pub by_shape: [Vec<usize>; 6],
 }
 

@@ -7,7 +7,8 @@ use crate::avro::search::Search;
 use serde_json::Value;
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 
-/// The keyword, the type that it applies to, and Confluent's codes for when it is added and when it is tightened.
+/// The keyword, the type that it applies to, and Confluent's codes for when it is added and when it
+/// is tightened.
 const BOUNDS: [[&str; 4]; 13] = [
     ["minimum", "number", "MINIMUM_ADDED", "MINIMUM_INCREASED"],
     ["maximum", "number", "MAXIMUM_ADDED", "MAXIMUM_DECREASED"],

@@ -1,7 +1,8 @@
-//! A reader is compatible if it is shown to accept every value that the writer accepts. As in Confluent's rules,
-//! `oneOf` is a plain union, and a property with a default may become required.
+//! A reader is compatible if it is shown to accept every value that the writer accepts. As in
+//! Confluent's rules, `oneOf` is a plain union, and a property with a default may become required.
 //!
-//! The writer is split into cases without alternatives, and each of the reader's keywords must follow from each case.
+//! The writer is split into cases without alternatives, and each of the reader's keywords must
+//! follow from each case.
 
 use super::graph::{Id, Node, TYPES, UNIONS, type_of};
 use super::text::excerpt;
@@ -169,7 +170,8 @@ impl<'a> Comparison<'a> {
         if !reader.has(keyword) {
             return Ok(());
         }
-        // Most branches are unchanged, which is cheap to see, unless it is repeated for each value of an enum.
+        // Most branches are unchanged, which is cheap to see, unless it is repeated for each value
+        // of an enum.
         if case
             .parts
             .iter()

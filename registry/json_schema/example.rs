@@ -1,4 +1,5 @@
-//! A value for a user to fill in. It has the schema's properties and types, but may violate its bounds.
+//! A value for a user to fill in. It has the schema's properties and types, but may violate its
+//! bounds.
 
 use super::Schema;
 use super::graph::{Id, Node, TYPES, UNIONS, type_bit};

@@ -1,5 +1,5 @@
-//! The constraints of a schema as a graph, without annotations. Keywords have their names of 2020-12, and the target
-//! of a `$ref` is one more part of `allOf`.
+//! The constraints of a schema as a graph, without annotations. Keywords have their names of
+//! 2020-12, and the target of a `$ref` is one more part of `allOf`.
 
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,7 +23,8 @@ pub struct Node {
     pub required: BTreeMap<Option<String>, BTreeSet<String>>,
     /// The other keywords that hold no schemas.
     pub plain: Map<String, Value>,
-    /// Subschemas by keyword and name. The name is empty for a single one, and `item_name` in a list.
+    /// Subschemas by keyword and name. The name is empty for a single one, and `item_name` in a
+    /// list.
     pub children: BTreeMap<&'static str, BTreeMap<String, Id>>,
     pub default: Option<String>,
     /// The steps that it takes to compare the node without its children.

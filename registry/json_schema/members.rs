@@ -1,4 +1,5 @@
-//! Compares the properties of objects and the items of arrays, in open, closed and partially open content models.
+//! Compares the properties of objects and the items of arrays, in open, closed and partially open
+//! content models.
 
 use super::compatibility::Comparison;
 use super::graph::{Id, Node, item_name};

@@ -1,5 +1,5 @@
-//! Whether a pattern matches a property's name. regex-lite has neither lookaheads nor Unicode classes, so the usual ones
-//! are evaluated for that name first.
+//! Whether a pattern matches a property's name. regex-lite has neither lookaheads nor Unicode
+//! classes, so the usual ones are evaluated for that name first.
 
 use crate::avro::search::Search;
 use regex_lite::RegexBuilder;

@@ -1,5 +1,5 @@
-//! The files besides `google/protobuf/*` that Confluent's clients import without a reference. Only the names, numbers and
-//! types that records depend on are declared.
+//! The files besides `google/protobuf/*` that Confluent's clients import without a reference. Only
+//! the names, numbers and types that records depend on are declared.
 
 pub fn source(path: &str) -> Option<String> {
     let body = match path.strip_suffix(".proto")? {

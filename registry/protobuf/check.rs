@@ -1,4 +1,5 @@
-//! Refuses the files on which protox or prost-reflect would panic, overflow the stack, or need quadratic time or memory.
+//! Refuses the files on which protox or prost-reflect would panic, overflow the stack, or need
+//! quadratic time or memory.
 
 use std::collections::BTreeSet;
 
@@ -56,7 +57,8 @@ impl Check {
                 continue;
             }
             length += token.len();
-            // protox copies the target of `extend` for each field, and the options of `extensions` for each range.
+            // protox copies the target of `extend` for each field, and the options of `extensions`
+            // for each range.
             match (*keyword.get_or_insert(token), token) {
                 (b"edition", b"=") if depth == 0 => return Err(EDITIONS.into()),
                 (b"extend", b"{") => short(length)?,
@@ -105,7 +107,8 @@ impl Check {
         Ok(())
     }
 
-    /// Checks a file before it is linked with its imports in `pool`, and adapts the text that Java's client prints.
+    /// Checks a file before it is linked with its imports in `pool`, and adapts the text that
+    /// Java's client prints.
     pub fn file(&mut self, file: &mut FileDescriptorProto, pool: &DescriptorPool) -> Result<()> {
         if !matches!(file.syntax.as_deref(), None | Some("proto2" | "proto3")) {
             return Err(EDITIONS.into());
@@ -132,7 +135,8 @@ impl Check {
             if option.name.len() > NESTING_MAX || self.option_bytes > 4 * SCHEMA_BYTES_MAX {
                 return Err("An option is too large or nested too deeply.".into());
             }
-            // Java's client omits the first dot, although `io.confluent` hides `confluent.field_meta`.
+            // Java's client omits the first dot, although `io.confluent` hides
+            // `confluent.field_meta`.
             for part in option.name.iter_mut().map(|it| &mut it.name_part) {
                 if part.find('.') > Some(0) && pool.get_extension_by_name(part).is_some() {
                     part.insert(0, '.');
@@ -270,7 +274,8 @@ fn enums<'a>(
     Ok(())
 }
 
-/// Java's client spells out the messages behind maps, with the option `map_entry`. prost-reflect trusts their shape.
+/// Java's client spells out the messages behind maps, with the option `map_entry`. prost-reflect
+/// trusts their shape.
 fn map_entry(message: &mut DescriptorProto) -> Result<()> {
     let Some(options) = &mut message.options else {
         return Ok(());

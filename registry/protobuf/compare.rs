@@ -1,4 +1,5 @@
-//! Compatibility, by the rules of Protobuf's guide to updating a message and of Confluent's documentation.
+//! Compatibility, by the rules of Protobuf's guide to updating a message and of Confluent's
+//! documentation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -50,7 +51,8 @@ pub fn problems(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Problem
 
 #[derive(Default)]
 struct Comparison {
-    /// The reader's and the writer's messages of one name, including the imported ones that fields use.
+    /// The reader's and the writer's messages of one name, including the imported ones that fields
+    /// use.
     pending: Vec<(MessageDescriptor, MessageDescriptor)>,
     problems: Vec<Problem>,
 }

@@ -1,4 +1,5 @@
-//! Links a file with its imports. protox's own compiler is not used: each file must be checked before it is linked.
+//! Links a file with its imports. protox's own compiler is not used: each file must be checked
+//! before it is linked.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +19,8 @@ use crate::format::{DEPTH_MAX, Import, SCHEMA_BYTES_MAX};
 const ROOT: &str = "default";
 const IMPORT_STEPS_MAX: usize = 200_000;
 
-/// With the file come the full names of the entries that its `map<…>` fields imply, or `None` for a descriptor.
+/// With the file come the full names of the entries that its `map<…>` fields imply, or `None` for a
+/// descriptor.
 pub fn compile(
     text: &str,
     imports: &[Import],
@@ -57,7 +59,8 @@ struct Linker<'a> {
     check: Check,
     /// The files that wait for their imports.
     open: Vec<String>,
-    /// The steps that it takes to import each linked file. prost-reflect follows every path of public imports.
+    /// The steps that it takes to import each linked file. prost-reflect follows every path of
+    /// public imports.
     costs: BTreeMap<String, usize>,
     steps: usize,
     /// Of the schema itself.
@@ -75,7 +78,8 @@ impl Linker<'_> {
         };
         let (mut file, bytes) = self.read(name, text).map_err(within)?;
         self.is_descriptor |= name == ROOT && bytes.is_some();
-        // Older clients register their descriptor.proto. Options can only be linked with the built-in one.
+        // Older clients register their descriptor.proto. Options can only be linked with the
+        // built-in one.
         if file.package() == "google.protobuf"
             && file
                 .message_type
@@ -201,7 +205,8 @@ fn with_quoted_bytes(text: &str) -> Cow<'_, str> {
         .replace_all(text, "$1\"$2\"$3")
 }
 
-/// protox's lexer recurses for each byte of other characters. Only strings and comments have them, so escapes mean the same.
+/// protox's lexer recurses for each byte of other characters. Only strings and comments have them,
+/// so escapes mean the same.
 fn ascii(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for it in text.trim_start_matches('\u{feff}').chars() {

@@ -131,7 +131,8 @@ impl Decoder {
     fn members(&mut self, message: &MessageDescriptor, parts: &[&[u8]]) -> Result {
         let entries = self.budget.entries(parts)?;
         self.budget.spend(2 * message.fields().len())?;
-        // Each field of a oneof clears the others, so only what follows the last one's latest rival counts.
+        // Each field of a oneof clears the others, so only what follows the last one's latest rival
+        // counts.
         let mut cleared = BTreeMap::new();
         for oneof in message.oneofs() {
             let lasts = || {

@@ -1,7 +1,8 @@
 //! Schemas of the type PROTOBUF. protox parses them and prost-reflect links them.
 //!
-//! Records are converted straight between the wire format and JSON, because prost-reflect's JSON drops unknown fields,
-//! shuffles maps, rounds some 64-bit numbers, and has no limit for memory or for an `Any` in an `Any`.
+//! Records are converted straight between the wire format and JSON, because prost-reflect's JSON
+//! drops unknown fields, shuffles maps, rounds some 64-bit numbers, and has no limit for memory or
+//! for an `Any` in an `Any`.
 
 mod builtin;
 mod check;
@@ -51,7 +52,8 @@ impl Schema {
             .collect()
     }
 
-    /// Finds a message by its full name, its name in the package, or its own name if no other message has that.
+    /// Finds a message by its full name, its name in the package, or its own name if no other
+    /// message has that.
     fn message(&self, name: Option<&str>) -> Result<MessageDescriptor> {
         let all = || declared(&self.file);
         let Some(name) = name else {
@@ -145,7 +147,8 @@ impl Format for Schema {
         if !normalize {
             return print::sorted(&mut self.bare.lines(), print::section);
         }
-        // Two orders have a meaning: records name their message by its position, and an enum's first value is its default.
+        // Two orders have a meaning: records name their message by its position, and an enum's
+        // first value is its default.
         let names = |siblings: &mut dyn Iterator<Item = MessageDescriptor>| {
             Vec::from_iter(
                 siblings

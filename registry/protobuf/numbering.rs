@@ -1,10 +1,11 @@
 //! The indexes by which a record names its message.
 //!
-//! The entry of a map is a nested message, which shifts those after it. As in Confluent's registry and Java client, it
-//! counts if it is declared as a message or in a descriptor, and not if `map<…>` implies it.
+//! The entry of a map is a nested message, which shifts those after it. As in Confluent's registry
+//! and Java client, it counts if it is declared as a message or in a descriptor, and not if
+//! `map<…>` implies it.
 //!
-//! tabmq 0.5.0 stored both kinds as `map<…>`, and counted them all. Its texts keep that meaning, so a newer text in which
-//! it matters begins with [`NOTE`].
+//! tabmq 0.5.0 stored both kinds as `map<…>`, and counted them all. Its texts keep that meaning, so
+//! a newer text in which it matters begins with [`NOTE`].
 
 use std::collections::BTreeSet;
 
@@ -92,7 +93,8 @@ impl Numbering {
         if self.implied.is_empty() {
             return bytes;
         }
-        // The pool has decoded the same bytes. Unlike the generated type, this one keeps custom options.
+        // The pool has decoded the same bytes. Unlike the generated type, this one keeps custom
+        // options.
         let mut proto =
             DynamicMessage::decode(FileDescriptorProto::default().descriptor(), &bytes[..])
                 .expect("a linked descriptor");
@@ -135,7 +137,8 @@ impl Numbering {
             .collect()
     }
 
-    /// An index that names nothing is from a client with a fixed rule: Go's counts all entries, and JavaScript's none.
+    /// An index that names nothing is from a client with a fixed rule: Go's counts all entries, and
+    /// JavaScript's none.
     fn read(&self, outer: &MessageDescriptor) -> Slots {
         let mut written = self.written(outer).into_iter();
         let mut records = outer.child_messages().filter(|it| !it.is_map_entry());
@@ -146,9 +149,11 @@ impl Numbering {
 }
 
 impl Schema {
-    /// Whether a client that sent this schema may write with the id of `stored`, which has the same identity.
+    /// Whether a client that sent this schema may write with the id of `stored`, which has the same
+    /// identity.
     ///
-    /// A registration can get a new id. A lookup cannot, so it is enough that no reader gets another message.
+    /// A registration can get a new id. A lookup cannot, so it is enough that no reader gets
+    /// another message.
     pub fn may_use(&self, stored: &Self, is_lookup: bool) -> bool {
         let (ours, theirs) = (&self.numbering, &stored.numbering);
         let is_read = || self.is_found_in(stored, Numbering::read);
@@ -165,7 +170,8 @@ impl Schema {
         self.numbering.is_old
     }
 
-    /// Java's client prints such a text. With `normalize.schemas`, it counts no entries all the same.
+    /// Java's client prints such a text. With `normalize.schemas`, it counts no entries all the
+    /// same.
     pub fn declares_entries(&self) -> bool {
         !self.is_descriptor && !self.numbering.declared.is_empty()
     }

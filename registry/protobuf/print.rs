@@ -53,7 +53,8 @@ pub fn section(statement: &str) -> &str {
     }
 }
 
-/// The messages of a scope that are not printed yet. A map or a group declares its message where the field stands.
+/// The messages of a scope that are not printed yet. A map or a group declares its message where
+/// the field stands.
 type Pending = VecDeque<MessageDescriptor>;
 
 struct Printer<'a> {
@@ -382,7 +383,8 @@ fn bracketed(settings: &[String]) -> String {
     }
 }
 
-/// An assignment for each value in a message of options. prost-reflect's text format has no fixed order for maps.
+/// An assignment for each value in a message of options. prost-reflect's text format has no fixed
+/// order for maps.
 fn settings(
     message: &DynamicMessage,
     sign: &str,

@@ -7,7 +7,8 @@ use super::decode::Decoder;
 use super::mapping::Misfit;
 use super::wire::{Entry, bits, needs_indexes, read_indexes};
 
-/// JSON by field numbers, if the bytes are a message with fields. Numbers of a fixed width are in hex, as they may be floats.
+/// JSON by field numbers, if the bytes are a message with fields. Numbers of a fixed width are in
+/// hex, as they may be floats.
 pub fn readable(mut bytes: &[u8], has_indexes: bool) -> Option<String> {
     if has_indexes && needs_indexes(bytes) {
         read_indexes(&mut bytes)?;

@@ -34,7 +34,8 @@ impl Budget {
         }
     }
 
-    /// The fields of a message by number, and then in the order of their bytes. A message may come in several parts.
+    /// The fields of a message by number, and then in the order of their bytes. A message may come
+    /// in several parts.
     pub fn entries<'a>(&mut self, parts: &[&'a [u8]]) -> Result<Vec<Entry<'a>>> {
         let mut entries = Vec::new();
         for mut rest in parts.iter().copied() {
@@ -119,7 +120,8 @@ pub fn bits(mut value: &[u8], wire: WireType) -> u64 {
     }
 }
 
-/// Whether the first byte can only be a count of indexes, and no field's tag. kafkajs's client writes no indexes.
+/// Whether the first byte can only be a count of indexes, and no field's tag. kafkajs's client
+/// writes no indexes.
 pub fn needs_indexes(bytes: &[u8]) -> bool {
     matches!(bytes, [0..8, ..])
 }

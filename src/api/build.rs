@@ -1,6 +1,7 @@
-//! Joins the npm package's sources into one script for `web/js.rs`, so that an app needs no Node and the logic for tabs
-//! exists only once. A bundler crate would add minutes to each app's build. This reads only static imports and exports, as
-//! Prettier lays them out, and fails on any other form.
+//! Joins the npm package's sources into one script for `web/js.rs`, so that an app needs no Node
+//! and the logic for tabs exists only once. A bundler crate would add minutes to each app's build.
+//! This reads only static imports and exports, as Prettier lays them out, and fails on any other
+//! form.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

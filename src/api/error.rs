@@ -70,8 +70,8 @@ impl Error {
         self.kind
     }
 
-    /// Kafka's name for the error, such as `MESSAGE_TOO_LARGE`, or the npm package's code, such as `inUse`. Unlike the
-    /// message, it stays the same in later releases.
+    /// Kafka's name for the error, such as `MESSAGE_TOO_LARGE`, or the npm package's code, such as
+    /// `inUse`. Unlike the message, it stays the same in later releases.
     pub fn code(&self) -> Option<&str> {
         self.code.as_deref()
     }
@@ -81,8 +81,9 @@ impl Error {
         self.is_retriable
     }
 
-    /// For a failed send, what has become of each record, in the order of the call. It is empty if the call was invalid,
-    /// which stores nothing. It may also be empty if the cluster was closed, where any of the records may be stored.
+    /// For a failed send, what has become of each record, in the order of the call. It is empty if
+    /// the call was invalid, which stores nothing. It may also be empty if the cluster was closed,
+    /// where any of the records may be stored.
     pub fn outcomes(&self) -> &[SendOutcome] {
         &self.outcomes
     }

@@ -1,5 +1,5 @@
-//! The API of the crate `tabmq`, without its internals. An app that depends on this crate instead compiles neither the
-//! simulators nor the queue server:
+//! The API of the crate `tabmq`, without its internals. An app that depends on this crate instead
+//! compiles neither the simulators nor the queue server:
 //!
 //! ```toml
 //! tabmq = { package = "tabmq-api", git = "…" }

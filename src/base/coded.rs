@@ -1,4 +1,5 @@
-//! Reasons and errors as data, so that a program can tell them apart and a page can say them in any language.
+//! Reasons and errors as data, so that a program can tell them apart and a page can say them in any
+//! language.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -6,7 +7,8 @@ use std::fmt;
 use serde::Serialize;
 use serde::ser::{SerializeStruct, Serializer};
 
-/// A stable code with its values, and the English sentence for them. Make one with [`coded!`](crate::coded!).
+/// A stable code with its values, and the English sentence for them. Make one with
+/// [`coded!`](crate::coded!).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Coded {
     /// A word in camel case, or Kafka's name of an error. `other`: only `text` is known.
@@ -21,8 +23,8 @@ pub struct Coded {
     pub cause: Option<Box<Coded>>,
 }
 
-/// `coded!("left", "{id} left", id)`, or with `id = member.id`. The page has a text for each code in
-/// `www/js/i18n/*/errors.js`; its tests find the codes by this macro.
+/// `coded!("left", "{id} left", id)`, or with `id = member.id`. The page has a text for each code
+/// in `www/js/i18n/*/errors.js`; its tests find the codes by this macro.
 #[macro_export]
 macro_rules! coded {
     ($code:literal, $text:expr $(, $name:ident $(= $value:expr)?)* $(,)?) => {

@@ -1,5 +1,5 @@
-//! Events from which the page learns the state of the cluster. The broker concerned emits the event; its host adds the
-//! broker's id and the time.
+//! Events from which the page learns the state of the cluster. The broker concerned emits the
+//! event; its host adds the broker's id and the time.
 
 use serde::Serialize;
 
@@ -8,11 +8,13 @@ use crate::types::{
     ProducerId, TopicName, TopicPartition,
 };
 
-/// An event of a broker. Most events are discrete, and each one is sent to the page. A frequent event reports a current
-/// state: of these the host sends only the latest per frame and [`StateKey`].
+/// An event of a broker. Most events are discrete, and each one is sent to the page. A frequent
+/// event reports a current state: of these the host sends only the latest per frame and
+/// [`StateKey`].
 ///
-/// The host adds `at`, `broker`, and `frequent: true` to the fields of an event, so no event may have fields of these
-/// names. After a change, run `node scripts/event-types.mjs`: it generates the types for JavaScript from this file.
+/// The host adds `at`, `broker`, and `frequent: true` to the fields of an event, so no event may
+/// have fields of these names. After a change, run `node scripts/event-types.mjs`: it generates the
+/// types for JavaScript from this file.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(
     tag = "type",
@@ -22,7 +24,8 @@ use crate::types::{
 pub enum ClusterEvent {
     /// This node's role in the Raft quorum changed.
     QuorumRole {
-        /// `unattached`, `voted`, `prospective`, `candidate`, `follower`, `leader`, `resigned`, `observer`.
+        /// `unattached`, `voted`, `prospective`, `candidate`, `follower`, `leader`, `resigned`,
+        /// `observer`.
         role: &'static str,
         /// The quorum's epoch.
         epoch: LeaderEpoch,
@@ -55,7 +58,8 @@ pub enum ClusterEvent {
         /// `registered` (fenced) or `running` (may lead partitions).
         state: &'static str,
     },
-    /// This broker was frozen for so long that other brokers may have become leaders. It checks this before it continues.
+    /// This broker was frozen for so long that other brokers may have become leaders. It checks
+    /// this before it continues.
     Paused {
         /// Duration in ms.
         for_ms: u64,
@@ -91,7 +95,8 @@ pub enum ClusterEvent {
         /// The new number of partitions.
         partitions: usize,
     },
-    /// The controller changed a config of a topic. Not emitted for the configs that a topic is created with.
+    /// The controller changed a config of a topic. Not emitted for the configs that a topic is
+    /// created with.
     ConfigChanged {
         /// The topic.
         topic: TopicName,
@@ -122,7 +127,8 @@ pub enum ClusterEvent {
         leader_epoch: LeaderEpoch,
         /// Incremented with each change of the partition.
         partition_epoch: PartitionEpoch,
-        /// Replicas, preferred leader first. During a reassignment the new replicas, followed by those to remove.
+        /// Replicas, preferred leader first. During a reassignment the new replicas, followed by
+        /// those to remove.
         replicas: Vec<BrokerId>,
         /// Replicas that a reassignment is adding.
         adding: Vec<BrokerId>,
@@ -179,8 +185,8 @@ pub enum ClusterEvent {
         topic: TopicName,
         /// The partition.
         partition: PartitionIndex,
-        /// Base offset and size of each segment, ascending. The last one is active; `PartitionProgress` reports how it
-        /// grows.
+        /// Base offset and size of each segment, ascending. The last one is active;
+        /// `PartitionProgress` reports how it grows.
         segments: Vec<(Offset, u64)>,
     },
     /// A client fetched from a partition that this broker leads. Frequent.
@@ -229,7 +235,8 @@ pub enum ClusterEvent {
         /// `retention.ms` or `retention.bytes`.
         reason: &'static str,
     },
-    /// This broker is compacting a log. Emitted at the beginning and after each 5% of the work. Frequent.
+    /// This broker is compacting a log. Emitted at the beginning and after each 5% of the work.
+    /// Frequent.
     LogCompacting {
         /// The topic.
         topic: TopicName,
@@ -240,8 +247,8 @@ pub enum ClusterEvent {
         /// The end of the part to compact (exclusive).
         to: Offset,
     },
-    /// The compaction of a log on this broker stopped early: configs changed, the log was truncated, a write failed, or
-    /// storage is damaged. The part that was compacted stays so.
+    /// The compaction of a log on this broker stopped early: configs changed, the log was
+    /// truncated, a write failed, or storage is damaged. The part that was compacted stays so.
     LogCompactionStopped {
         /// The topic.
         topic: TopicName,
@@ -280,9 +287,9 @@ pub enum ClusterEvent {
         /// The damage, in words.
         reason: String,
     },
-    /// A closed segment in this broker's storage is damaged. If other replicas are in sync, one of them becomes leader,
-    /// and this broker fetches the records again. Otherwise reads of the damaged records are refused, and later records
-    /// are served.
+    /// A closed segment in this broker's storage is damaged. If other replicas are in sync, one of
+    /// them becomes leader, and this broker fetches the records again. Otherwise reads of the
+    /// damaged records are refused, and later records are served.
     LogDamaged {
         /// The topic.
         topic: TopicName,
@@ -299,8 +306,9 @@ pub enum ClusterEvent {
         group: String,
         /// Kafka's name of its type: `classic`, `consumer` (KIP-848) or `share` (KIP-932).
         kind: &'static str,
-        /// Kafka's state name: `Empty`, `Stable` or `Dead`; for a classic group also `PreparingRebalance` and
-        /// `CompletingRebalance`, for a consumer group `Assigning` and `Reconciling`.
+        /// Kafka's state name: `Empty`, `Stable` or `Dead`; for a classic group also
+        /// `PreparingRebalance` and `CompletingRebalance`, for a consumer group `Assigning` and
+        /// `Reconciling`.
         state: &'static str,
         /// The generation, or the epoch of a consumer or share group.
         generation: Generation,
@@ -333,8 +341,8 @@ pub enum ClusterEvent {
         /// The reason, in words, or Kafka's name of the error.
         reason: String,
     },
-    /// The records of a partition that a share group has begun to read and not finished, from the partition's leader.
-    /// Frequent.
+    /// The records of a partition that a share group has begun to read and not finished, from the
+    /// partition's leader. Frequent.
     SharedRecords {
         /// The group.
         group: String,
@@ -342,7 +350,8 @@ pub enum ClusterEvent {
         topic: TopicName,
         /// The partition.
         partition: PartitionIndex,
-        /// The epoch in which this broker leads the partition. A later leader knows nothing of these acquisitions.
+        /// The epoch in which this broker leads the partition. A later leader knows nothing of
+        /// these acquisitions.
         leader_epoch: LeaderEpoch,
         /// All records before this offset are finished.
         start: Offset,
@@ -354,16 +363,17 @@ pub enum ClusterEvent {
         acquired: u64,
         /// Those records, ascending: at most the first 100 entries.
         held: Vec<HeldRecords>,
-        /// Records that members gave back or lost, and that no member has now: first and last offset, and the number of
-        /// deliveries so far. At most the first 100 entries.
+        /// Records that members gave back or lost, and that no member has now: first and last
+        /// offset, and the number of deliveries so far. At most the first 100 entries.
         returned: Vec<(Offset, Offset, u32)>,
     },
     /// The state of a transactional id changed on its coordinator. Frequent.
     TransactionState {
         /// The transactional id.
         id: String,
-        /// Kafka's state name: `Empty`, `Ongoing`, `PrepareCommit`, `PrepareAbort`, `CompleteCommit`, `CompleteAbort`, or
-        /// `Dead` when the coordinator has deleted an unused id.
+        /// Kafka's state name: `Empty`, `Ongoing`, `PrepareCommit`, `PrepareAbort`,
+        /// `CompleteCommit`, `CompleteAbort`, or `Dead` when the coordinator has deleted an unused
+        /// id.
         state: &'static str,
         /// The producer id.
         producer_id: ProducerId,
@@ -376,12 +386,14 @@ pub enum ClusterEvent {
         /// The coordinator aborts a transaction that is open for longer, ms.
         timeout_ms: u32,
     },
-    /// A call of the storage has failed, or has been pending for seconds. None of its records was acknowledged.
+    /// A call of the storage has failed, or has been pending for seconds. None of its records was
+    /// acknowledged.
     StorageFailed {
         /// The storage's error message.
         reason: String,
     },
-    /// The browser's quota, the disk or the memory is full: this broker refuses records of clients until there is room.
+    /// The browser's quota, the disk or the memory is full: this broker refuses records of clients
+    /// until there is room.
     StorageFull,
     /// This broker's storage has room again.
     StorageHasRoom,
@@ -404,7 +416,8 @@ pub struct GroupMember {
     pub client_id: String,
     /// The client's address, as in DescribeGroups.
     pub host: String,
-    /// True if the member has a `group.instance.id` and so keeps its assignment across a restart (KIP-345).
+    /// True if the member has a `group.instance.id` and so keeps its assignment across a restart
+    /// (KIP-345).
     pub is_static: bool,
 }
 
@@ -420,12 +433,13 @@ pub struct HeldRecords {
     pub member: String,
     /// How often the records were delivered, this time included.
     pub deliveries: u32,
-    /// When the member loses them, unless it has acknowledged them or extended its lock, ms since the Unix epoch.
+    /// When the member loses them, unless it has acknowledged them or extended its lock, ms since
+    /// the Unix epoch.
     pub locked_until: i64,
 }
 
-/// Identifies the state that a frequent event reports: partition, type of the event, topic, and client, group or
-/// transaction.
+/// Identifies the state that a frequent event reports: partition, type of the event, topic, and
+/// client, group or transaction.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct StateKey(PartitionIndex, StateKind, Option<TopicName>, String);
 
@@ -457,8 +471,8 @@ impl ClusterEvent {
         self.state_key().is_some()
     }
 
-    /// The state that a frequent event reports. `None` for a discrete event. Only this function decides which events
-    /// are frequent.
+    /// The state that a frequent event reports. `None` for a discrete event. Only this function
+    /// decides which events are frequent.
     pub fn state_key(&self) -> Option<StateKey> {
         let (kind, topic, partition, client) = match self {
             ClusterEvent::PartitionProgress {

@@ -1,8 +1,9 @@
 //! Known bugs that can be switched on, one at a time, to test that the simulator finds them
-//! (`tests/native/sim/known_bugs_are_found.rs`). Without the feature `mutations`, `mutated` is the constant `false`, and the
-//! compiler removes all of this code.
+//! (`tests/native/sim/known_bugs_are_found.rs`). Without the feature `mutations`, `mutated` is the
+//! constant `false`, and the compiler removes all of this code.
 
-/// A known bug: what the code does wrong while it is switched on. The simulator itself found the last nine.
+/// A known bug: what the code does wrong while it is switched on. The simulator itself found the
+/// last nine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mutation {
     /// A partition's leader counts its own log end instead of its durable end.
@@ -19,7 +20,8 @@ pub enum Mutation {
     StandWithoutPreVote,
     /// A voter grants pre-votes although it hears from its leader.
     PreVoteWhileLed,
-    /// The beginning of the metadata log is deleted before the snapshot that replaces it is durable.
+    /// The beginning of the metadata log is deleted before the snapshot that replaces it is
+    /// durable.
     TrimBeforeSnapshot,
     /// A snapshot leaves out the topics' configs.
     SnapshotWithoutConfigs,
@@ -33,7 +35,8 @@ pub enum Mutation {
     QuorumCommitsWithoutMajority,
     /// A follower fetches from its log end before that is durable.
     FollowerPromisesUnflushedTail,
-    /// A follower of a new leader truncates its log to its high watermark, not to where the logs diverge (KIP-101).
+    /// A follower of a new leader truncates its log to its high watermark, not to where the logs
+    /// diverge (KIP-101).
     TruncateToHighWatermark,
     /// A leader does not tell a follower where their logs diverge.
     IgnoreDivergence,
@@ -57,7 +60,8 @@ pub enum Mutation {
     KeepLeadershipAcrossRestart,
     /// A broker that is no longer leader answers waiting produces with success.
     AckAfterDeposed,
-    /// The high watermark does not wait for replicas that the leader has proposed to remove from the ISR.
+    /// The high watermark does not wait for replicas that the leader has proposed to remove from
+    /// the ISR.
     ShrinkIsrAtOnce,
     /// The high watermark rises below `min.insync.replicas`.
     IgnoreMinIsr,
@@ -69,15 +73,18 @@ pub enum Mutation {
     ForgetProducersOnRestart,
     /// An offset commit is answered when it is appended.
     CommitAnsweredBeforeReplicated,
-    /// A quorum node treats records below the leader's high watermark as committed although its own write may still fail.
+    /// A quorum node treats records below the leader's high watermark as committed although its own
+    /// write may still fail.
     FollowerCommitsUnflushedTail,
     /// An invalid request of a peer closes the connection, which nothing opens again.
     RefusedRequestClosesPeer,
     /// A voter that has lost its storage still votes and counts, with an empty log.
     OtherStorageVotes,
-    /// After being frozen, a broker trusts its high watermark without asking a majority of the voters.
+    /// After being frozen, a broker trusts its high watermark without asking a majority of the
+    /// voters.
     SureWithoutMajority,
-    /// A consumer sends waiting commits in the next generation, where they overwrite those of other members.
+    /// A consumer sends waiting commits in the next generation, where they overwrite those of other
+    /// members.
     CommitsOutliveGeneration,
     /// A fetch does not list an aborted transaction whose marker is behind the fetched records.
     LateAbortNotListed,
@@ -115,26 +122,30 @@ pub enum Mutation {
     RedeliveryNotCounted,
     /// A share group gives a dead letter up when its first write fails.
     GiveUpDeadLetters,
-    /// A consumer whose fetch begins with the marker of an aborted transaction also leaves out the producer's next one.
+    /// A consumer whose fetch begins with the marker of an aborted transaction also leaves out the
+    /// producer's next one.
     MarkersBeginNothing,
     /// A consumer fetches without the leader epoch, so an old leader can send it back to the start.
     FetchWithoutLeaderEpoch,
     /// After a rebalance a consumer waits for the result of an offset look-up from before it.
     StaleLookupStalls,
-    /// A fetch session's response leaves out partitions without records whose high watermark has moved.
+    /// A fetch session's response leaves out partitions without records whose high watermark has
+    /// moved.
     SessionForgetsHighWatermark,
     /// After being frozen, a broker continues as leader without checking that it still is.
     PausedLeaderActs,
-    /// After being frozen, a broker trusts a new leader that does not know the high watermark itself yet.
+    /// After being frozen, a broker trusts a new leader that does not know the high watermark
+    /// itself yet.
     SureByNewLeader,
     /// A member that joins again reads the group's offsets without waiting for its pending commits.
     UnstableOffsets,
-    /// A group's leader compares the partitions with its last assignment, not with the one that is in force, and so
-    /// misses new partitions.
+    /// A group's leader compares the partitions with its last assignment, not with the one that is
+    /// in force, and so misses new partitions.
     LastAssignmentCounts,
     /// The last stable offset is the high watermark, although transactions are open.
     ReadOpenTransactions,
-    /// A producer treats NOT_LEADER_OR_FOLLOWER as proof that the batch is in no log, and gives it new sequence numbers.
+    /// A producer treats NOT_LEADER_OR_FOLLOWER as proof that the batch is in no log, and gives it
+    /// new sequence numbers.
     DeposedMeansNotAppended,
 }
 
@@ -198,7 +209,8 @@ impl Mutation {
         Mutation::ReleaseArchives,
         Mutation::RedeliveryNotCounted,
     ];
-    /// The bugs that the simulator seldom reaches. Each has its own test, which switches it on and runs in `cargo test`.
+    /// The bugs that the simulator seldom reaches. Each has its own test, which switches it on and
+    /// runs in `cargo test`.
     pub const RARE: [Mutation; 9] = [
         Mutation::EligibleAfterUncleanShutdown,
         Mutation::SureWithoutMajority,

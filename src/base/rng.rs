@@ -1,4 +1,5 @@
-//! The random number generator: SplitMix64 (Steele, Lea, Flood 2014). It is always passed as an argument.
+//! The random number generator: SplitMix64 (Steele, Lea, Flood 2014). It is always passed as an
+//! argument.
 
 use crate::types::Uuid;
 

@@ -1,9 +1,10 @@
-//! A map and a set, each stored in sorted vectors. Their methods work like those of `BTreeMap` and `BTreeSet`.
+//! A map and a set, each stored in sorted vectors. Their methods work like those of `BTreeMap` and
+//! `BTreeSet`.
 //!
-//! They keep the wasm small: each type of `BTreeMap` adds several kB to it, each of these a fraction of that. Look-ups
-//! are as fast. A collection is one vector until it has more than `RUN_MAX` entries; then it is a series of such runs, so
-//! that an insertion or removal moves the entries of one run only. Use `BTreeMap` for large values: the producer's
-//! calls.
+//! They keep the wasm small: each type of `BTreeMap` adds several kB to it, each of these a
+//! fraction of that. Look-ups are as fast. A collection is one vector until it has more than
+//! `RUN_MAX` entries; then it is a series of such runs, so that an insertion or removal moves the
+//! entries of one run only. Use `BTreeMap` for large values: the producer's calls.
 
 mod entries;
 #[cfg(test)]
@@ -21,7 +22,8 @@ pub use entries::Entries;
 
 /// The most entries in one vector. Tests split small collections, too.
 const RUN_MAX: usize = if cfg!(test) { 4 } else { 256 };
-/// A search first tries the entry where the last one ended, and those after it in steps that double up to this size.
+/// A search first tries the entry where the last one ended, and those after it in steps that double
+/// up to this size.
 const NEAR: usize = if cfg!(test) { 2 } else { 16 };
 /// It does not in a map with fewer entries than this.
 const NEAR_FROM: usize = if cfg!(test) { 3 } else { 5 };
@@ -38,8 +40,8 @@ pub struct SortedMap<K, V> {
     hint: Hint,
 }
 
-/// Where the last search ended, as `run * RUN_MAX + index`. Most code asks for the same key again, or for one soon after it. It
-/// is atomic only to keep a map `Sync`.
+/// Where the last search ended, as `run * RUN_MAX + index`. Most code asks for the same key again,
+/// or for one soon after it. It is atomic only to keep a map `Sync`.
 struct Hint(AtomicUsize);
 
 impl Clone for Hint {
@@ -48,7 +50,8 @@ impl Clone for Hint {
     }
 }
 
-/// The place of a key: its run, and its index there, or as an error the index at which to insert it.
+/// The place of a key: its run, and its index there, or as an error the index at which to insert
+/// it.
 type Found = (usize, Result<usize, usize>);
 
 /// The entry of a key in a map, which may be vacant.
@@ -98,9 +101,9 @@ thread_local! {
     pub static SEARCHES: std::cell::Cell<u64> = const { std::cell::Cell::new(0) };
 }
 
-/// The search of all maps, which the wasm has only once, and with its parts inlined, because calls would take most of its time.
-/// `runs`: the number of runs before the last one. `probe` gives the length of a run, and compares its entry at an index, or else
-/// its last one, with the wanted key.
+/// The search of all maps, which the wasm has only once, and with its parts inlined, because calls
+/// would take most of its time. `runs`: the number of runs before the last one. `probe` gives the
+/// length of a run, and compares its entry at an index, or else its last one, with the wanted key.
 #[inline]
 fn locate(
     hint: &Hint,
@@ -205,7 +208,8 @@ pub fn sort_short<T>(items: &mut [T], before: impl Fn(&T, &T) -> bool) {
     }
 }
 
-/// A merge sort that the wasm has only once. Returns for each index in turn the one to swap it with.
+/// A merge sort that the wasm has only once. Returns for each index in turn the one to swap it
+/// with.
 fn sorting_swaps(length: usize, before: &dyn Fn(usize, usize) -> bool) -> Vec<usize> {
     let mut order: Vec<usize> = (0..length).collect();
     let mut width = 1;
@@ -229,7 +233,8 @@ fn sorting_swaps(length: usize, before: &dyn Fn(usize, usize) -> bool) -> Vec<us
         order = merged;
         width *= 2;
     }
-    // Earlier swaps have moved some items: `places` has the index of each item, `items` the item at each index.
+    // Earlier swaps have moved some items: `places` has the index of each item, `items` the item at
+    // each index.
     let (mut places, mut items): (Vec<usize>, Vec<usize>) =
         ((0..length).collect(), (0..length).collect());
     for (at, wanted) in order.iter_mut().enumerate() {

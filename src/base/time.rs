@@ -1,8 +1,9 @@
 //! Points in time and timers. Time is always an argument: no code below `web/` reads a clock.
 //!
-//! There are two clocks. The `now` that a host passes is of the monotonic clock, which may stand still while the computer sleeps.
-//! Sessions, elections and timeouts follow it. A *date* is of the wall clock, which may jump in both directions. Whatever is stored,
-//! shown, or compared with another's time is a date. Logs and schedules know only dates.
+//! There are two clocks. The `now` that a host passes is of the monotonic clock, which may stand
+//! still while the computer sleeps. Sessions, elections and timeouts follow it. A *date* is of the
+//! wall clock, which may jump in both directions. Whatever is stored, shown, or compared with
+//! another's time is a date. Logs and schedules know only dates.
 
 use std::ops::{Add, Sub};
 
@@ -55,7 +56,8 @@ impl Skew {
         Skew(date.as_timestamp().saturating_sub(now.as_timestamp()))
     }
 
-    /// The skew after a reading of the wall clock between two of the monotonic clock. The thread may have waited between them.
+    /// The skew after a reading of the wall clock between two of the monotonic clock. The thread
+    /// may have waited between them.
     pub fn after_reading(self, before: Instant, date: Instant, after: Instant) -> Skew {
         let expected = self.date(before) - Self::TOLERANCE..=self.date(after) + Self::TOLERANCE;
         if expected.contains(&date) {
@@ -70,7 +72,8 @@ impl Skew {
         Instant(at.0.saturating_add_signed(self.0))
     }
 
-    /// The time of the monotonic clock at a date. The latest possible date stands for never, and stays as it is.
+    /// The time of the monotonic clock at a date. The latest possible date stands for never, and
+    /// stays as it is.
     pub fn instant(self, date: Instant) -> Instant {
         if date.0 == u64::MAX {
             date
@@ -80,7 +83,8 @@ impl Skew {
     }
 }
 
-/// A state machine that needs dates. Its host passes `now` with each input, and sets the skew before.
+/// A state machine that needs dates. Its host passes `now` with each input, and sets the skew
+/// before.
 pub trait Skewed {
     /// The last skew that was set. At first both clocks are the same.
     fn skew(&self) -> Skew;
@@ -153,7 +157,8 @@ impl<K: Ord + Clone> Timers<K> {
         self.by_time.first().map(|(at, _)| *at)
     }
 
-    /// Removes and returns the key with the earliest deadline, if that has passed. Call it until it returns `None`.
+    /// Removes and returns the key with the earliest deadline, if that has passed. Call it until it
+    /// returns `None`.
     pub fn pop_due(&mut self, now: Instant) -> Option<K> {
         let (at, _) = self.by_time.first()?;
         if *at > now {
@@ -173,8 +178,9 @@ pub fn earliest(a: Option<Instant>, b: Option<Instant>) -> Option<Instant> {
     }
 }
 
-/// The least time between two passes over all of a node's or a client's partitions. With a pass in each turn, work that takes
-/// a turn for each partition would cost the square of their number. Zero for few partitions.
+/// The least time between two passes over all of a node's or a client's partitions. With a pass in
+/// each turn, work that takes a turn for each partition would cost the square of their number. Zero
+/// for few partitions.
 pub fn sweep_pause(partitions: usize) -> Duration {
     Duration::from_millis(partitions as u64 / 32)
 }

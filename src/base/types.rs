@@ -1,4 +1,5 @@
-//! A type for every kind of number and name. A missing value is `None`; only `protocol/` uses the protocol's `-1`.
+//! A type for every kind of number and name. A missing value is `None`; only `protocol/` uses the
+//! protocol's `-1`.
 
 use crate::coded;
 use crate::coded::Coded;
@@ -37,7 +38,8 @@ number! {
     BrokerId(i32)
 }
 number! {
-    /// The epoch the controller gives a broker at registration: the offset of its `RegisterBrokerRecord` (KIP-631).
+    /// The epoch the controller gives a broker at registration: the offset of its
+    /// `RegisterBrokerRecord` (KIP-631).
     BrokerEpoch(i64)
 }
 number! {
@@ -45,11 +47,13 @@ number! {
     Offset(i64)
 }
 number! {
-    /// Incremented with each election of a partition's or the quorum's leader (KIP-101; Raft calls it term).
+    /// Incremented with each election of a partition's or the quorum's leader (KIP-101; Raft calls
+    /// it term).
     LeaderEpoch(i32)
 }
 number! {
-    /// Incremented with each change of a partition in the metadata log. Fences old `AlterPartition` requests (KIP-497).
+    /// Incremented with each change of a partition in the metadata log. Fences old `AlterPartition`
+    /// requests (KIP-497).
     PartitionEpoch(i32)
 }
 number! {
@@ -191,8 +195,8 @@ impl fmt::Display for TopicPartition {
     }
 }
 
-/// Identifies a log in a broker's storage. It has the topic id, so that a topic which is deleted and created again gets
-/// a new log.
+/// Identifies a log in a broker's storage. It has the topic id, so that a topic which is deleted
+/// and created again gets a new log.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct LogId {
     /// The topic's id.
@@ -207,7 +211,8 @@ impl LogId {
         topic_id: TopicId::METADATA,
         partition: PartitionIndex(0),
     };
-    /// Not a partition: the id under which the metadata log's snapshots are stored (format: `quorum/snapshot.rs`).
+    /// Not a partition: the id under which the metadata log's snapshots are stored (format:
+    /// `quorum/snapshot.rs`).
     pub const SNAPSHOTS: LogId = LogId {
         topic_id: TopicId::METADATA,
         partition: PartitionIndex(1),

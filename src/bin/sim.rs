@@ -11,8 +11,8 @@
 //! sim --queues ...                 the same with the queue server and AMQP clients
 //! ```
 //!
-//! The last line but one has a digest of everything that happened. The same seeds give the same digest in every build.
-//! `scripts/unix/hunt.sh` makes the fastest build.
+//! The last line but one has a digest of everything that happened. The same seeds give the same
+//! digest in every build. `scripts/unix/hunt.sh` makes the fastest build.
 
 #[cfg(feature = "hunt")]
 #[global_allocator]
@@ -125,7 +125,8 @@ mod native {
                         let outcome = run(seed, &arguments, false);
                         done.fetch_add(1, Ordering::Relaxed);
                         events.fetch_add(outcome.events, Ordering::Relaxed);
-                        // Threads finish their seeds in any order, so the operation must not depend on it.
+                        // Threads finish their seeds in any order, so the operation must not depend
+                        // on it.
                         digest.fetch_xor(outcome.digest, Ordering::Relaxed);
                         millis.fetch_add(outcome.duration.as_millis() as u64, Ordering::Relaxed);
                         if let Ok(mut reached) = reached.lock() {

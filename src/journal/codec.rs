@@ -1,4 +1,5 @@
-//! Values, tables and properties as bytes. The journal stores them as AMQP 0-9-1 sends them, so this is a stored format.
+//! Values, tables and properties as bytes. The journal stores them as AMQP 0-9-1 sends them, so
+//! this is a stored format.
 //!
 //! ```text
 //! short string  u8 length, bytes          table       u32 length, (short string, value)*

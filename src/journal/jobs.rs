@@ -5,9 +5,11 @@ use bytes::{Buf, Bytes};
 use crate::codec::{read_properties, read_short};
 use crate::{Table, record};
 
-/// The id of a job's first message. A job that moves becomes a new message, and keeps its place in a list by this.
+/// The id of a job's first message. A job that moves becomes a new message, and keeps its place in
+/// a list by this.
 pub const ADDED: &str = "x-job-added";
-/// Names the job's files, which a browser stores outside the journal. Without it, they are the end of the body.
+/// Names the job's files, which a browser stores outside the journal. Without it, they are the end
+/// of the body.
 pub const FILES: &str = "x-job-files";
 
 /// The headers in the first piece of a content, if it is a job.

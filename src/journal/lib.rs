@@ -1,4 +1,5 @@
-//! The format of the topic `__queues`. The queue server is in one wasm file, and snapshots, salvage and migration are in the other.
+//! The format of the topic `__queues`. The queue server is in one wasm file, and snapshots, salvage
+//! and migration are in the other.
 
 pub mod codec;
 pub mod jobs;

@@ -1,11 +1,13 @@
-//! The records of the journal: a stored format, version 1. A position, an entry that JMS concerns, a binding of a
-//! consistent-hash exchange and a policy with the rules of 0.3.0 have version 2, and `format` has version 3.
-//! An entry has version 3 if a client of AMQP 1.0 has failed its delivery or modified its annotations.
-//! A queue has version 2, with the same fields, if it is a stream whose topic could have its name but is `amq.stream.…`.
+//! The records of the journal: a stored format, version 1. A position, an entry that JMS concerns,
+//! a binding of a consistent-hash exchange and a policy with the rules of 0.3.0 have version 2, and
+//! `format` has version 3. An entry has version 3 if a client of AMQP 1.0 has failed its delivery
+//! or modified its annotations.
+//! A queue has version 2, with the same fields, if it is a stream whose topic could have its name
+//! but is `amq.stream.…`.
 //!
-//! A key begins with its kind, and a value with the version. Loading refuses any other kind or version. Numbers are big-endian;
-//! `short`, `long`, `table` and `properties` are as in `codec`. A `list` is a u32 count and that many `long`. No record names an offset
-//! of the journal.
+//! A key begins with its kind, and a value with the version. Loading refuses any other kind or
+//! version. Numbers are big-endian; `short`, `long`, `table` and `properties` are as in `codec`. A
+//! `list` is a u32 count and that many `long`. No record names an offset of the journal.
 //!
 //! ```text
 //! kind           rest of the key                       value, after the version (u8)
@@ -38,14 +40,18 @@
 //!                                                      u32 failures and, if it has any, table annotations (only in version 3)
 //! ```
 //!
-//! Kinds 1 to 10 are definitions. Each needs only those of lower kinds, so they are applied in the order of their keys. A record
-//! whose vhost, user, exchange, queue or content is missing is left over from a deletion, and is deleted at loading.
+//! Kinds 1 to 10 are definitions. Each needs only those of lower kinds, so they are applied in the
+//! order of their keys. A record whose vhost, user, exchange, queue or content is missing is left
+//! over from a deletion, and is deleted at loading.
 //!
-//! A journal whose `format` has version 2 may also hold paged-out contents, which have no entries, and copies of definitions.
-//! A copy is a position of queue 0, all zeros, followed by the definition's key and value.
-//! With version 3 it may also hold parameters, the exchange types of plugins, MD5 hashes, and patterns that need backtracking.
+//! A journal whose `format` has version 2 may also hold paged-out contents, which have no entries,
+//! and copies of definitions. A copy is a position of queue 0, all zeros, followed by the
+//! definition's key and value.
+//! With version 3 it may also hold parameters, the exchange types of plugins, MD5 hashes, and
+//! patterns that need backtracking.
 //!
-//! A build that adds a kind must also raise the version of `format`. After a `restore`, an unknown kind counts as another program's.
+//! A build that adds a kind must also raise the version of `format`. After a `restore`, an unknown
+//! kind counts as another program's.
 
 #![expect(
     missing_docs,
@@ -228,7 +234,8 @@ fn write_list(to: &mut Vec<u8>, texts: &[String]) {
         .for_each(|text| write_long(to, text.as_bytes()));
 }
 
-/// What a queue and an exchange begin with, after the kind and the version: vhost, name, queue id and the two flags.
+/// What a queue and an exchange begin with, after the kind and the version: vhost, name, queue id
+/// and the two flags.
 pub fn read_head(
     key: &mut Bytes,
     value: &mut Bytes,

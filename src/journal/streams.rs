@@ -2,7 +2,8 @@
 
 use crate::{Name, record};
 
-/// True for the name of a topic that is a stream of `/`: valid in Kafka, not internal, and not that of another stream's topic.
+/// True for the name of a topic that is a stream of `/`: valid in Kafka, not internal, and not that
+/// of another stream's topic.
 pub fn is_plain_topic(name: &str) -> bool {
     (1..=249).contains(&name.len())
         && name
@@ -13,7 +14,8 @@ pub fn is_plain_topic(name: &str) -> bool {
         && !name.starts_with("amq.")
 }
 
-/// The topic of a stream: its name if that is possible, and else `amq.stream.VHOST.NAME.HASH`. Stored streams depend on this.
+/// The topic of a stream: its name if that is possible, and else `amq.stream.VHOST.NAME.HASH`.
+/// Stored streams depend on this.
 pub fn topic_of(vhost: &str, name: &Name, is_separate: bool) -> Name {
     if !is_separate && vhost == "/" && is_plain_topic(name) {
         return name.clone();

@@ -1,4 +1,5 @@
-//! Typed values: the headers of messages, and the arguments of queues, exchanges, bindings and consumers.
+//! Typed values: the headers of messages, and the arguments of queues, exchanges, bindings and
+//! consumers.
 
 use bytes::Bytes;
 use tabmq_base::sorted::sort_short;

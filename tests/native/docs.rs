@@ -1,5 +1,5 @@
-//! The tables of `docs/reference/protocol.md` and `docs/reference/configs.md` are generated from the code.
-//! `UPDATE_DOCS=1 cargo test --test native docs::` writes them.
+//! The tables of `docs/reference/protocol.md` and `docs/reference/configs.md` are generated from
+//! the code. `UPDATE_DOCS=1 cargo test --test native docs::` writes them.
 
 use std::path::Path;
 

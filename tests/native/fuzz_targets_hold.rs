@@ -1,5 +1,5 @@
-//! Runs the fuzz targets (`fuzz/`, `scripts/unix/fuzz.sh`) with their seeds, with inputs that fuzzing has found, and with
-//! random changes.
+//! Runs the fuzz targets (`fuzz/`, `scripts/unix/fuzz.sh`) with their seeds, with inputs that
+//! fuzzing has found, and with random changes.
 
 use std::panic::catch_unwind;
 use std::path::Path;
@@ -9,7 +9,8 @@ use tabmq::rng::Rng;
 #[path = "../../fuzz/bodies/mod.rs"]
 mod bodies;
 
-/// Runs a target with its seeds, with each seed after some random changes, and with the inputs in `fuzz/found/<name>`.
+/// Runs a target with its seeds, with each seed after some random changes, and with the inputs in
+/// `fuzz/found/<name>`.
 fn drive(name: &str, run: fn(&[u8]), seeds: Vec<Vec<u8>>, rounds: usize) {
     let mut inputs = seeds.clone();
     let found = Path::new(env!("CARGO_MANIFEST_DIR"))

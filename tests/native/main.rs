@@ -1,4 +1,5 @@
-//! The native tests of whole behaviours, in one binary. `cargo test --test native broker::` runs one folder.
+//! The native tests of whole behaviours, in one binary. `cargo test --test native broker::` runs
+//! one folder.
 
 #![cfg(not(target_arch = "wasm32"))]
 

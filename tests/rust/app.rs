@@ -1,4 +1,5 @@
-//! The app of tabs.test.mjs. Each tab sends the fragment of its address, and shows all records in its title.
+//! The app of tabs.test.mjs. Each tab sends the fragment of its address, and shows all records in
+//! its title.
 
 #[cfg(target_arch = "wasm32")]
 fn main() {
@@ -18,7 +19,8 @@ fn main() {
         static GIVEN: Option<JsValue>;
     }
 
-    // tabs.test.mjs writes this file. wasm-bindgen imports a function without arguments in another way.
+    // tabs.test.mjs writes this file. wasm-bindgen imports a function without arguments in another
+    // way.
     #[wasm_bindgen(raw_module = "./own.js")]
     extern "C" {
         fn opened(cluster: &JsValue, tab: &str);

@@ -1,4 +1,5 @@
-//! A consumer with a backlog reads its partitions in turn, and leaves the thread to other tasks in between.
+//! A consumer with a backlog reads its partitions in turn, and leaves the thread to other tasks in
+//! between.
 
 use std::cell::Cell;
 use std::rc::Rc;

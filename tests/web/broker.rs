@@ -1,4 +1,5 @@
-//! Tests a broker's host in a dedicated worker: Kafka's protocol over a MessagePort, records in IndexedDB.
+//! Tests a broker's host in a dedicated worker: Kafka's protocol over a MessagePort, records in
+//! IndexedDB.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -33,7 +34,8 @@ async fn open(database: &str) -> BrokerHost {
         "database": database,
         "config": {},
     });
-    // A host takes over the panic hook of its worker, but the test runner needs its own to show why a test fails.
+    // A host takes over the panic hook of its worker, but the test runner needs its own to show why
+    // a test fails.
     let hook = std::panic::take_hook();
     let host = BrokerHost::open(to_js(config), Function::new_no_args(""), None).await;
     std::panic::set_hook(hook);

@@ -1,4 +1,5 @@
-//! The samples of docs/browser/rust.md, which tests/docs/rust-samples.test.mjs compares with this file.
+//! The samples of docs/browser/rust.md, which tests/docs/rust-samples.test.mjs compares with this
+//! file.
 
 use futures_util::{StreamExt, TryStreamExt};
 use tabmq::{Cluster, Error, Message, NewTopic, Profile, Record};

@@ -115,7 +115,8 @@ async fn an_entry_that_was_stored_although_its_write_failed_does_not_come_back_a
     for base in 0..20 {
         write(&db, &mut model, append(0, base, 100)).await;
     }
-    // The next transaction reports an abort after its commit, and the look at what it has left fails.
+    // The next transaction reports an abort after its commit, and the look at what it has left
+    // fails.
     let failing = "{
         const [transactions, stores] = [IDBTransaction.prototype, IDBObjectStore.prototype]
         const { commit } = transactions, { getAllKeys } = stores

@@ -1,4 +1,5 @@
-//! A partition's log in IndexedDB. The log does no I/O itself: it hands out operations, and is given their results.
+//! A partition's log in IndexedDB. The log does no I/O itself: it hands out operations, and is
+//! given their results.
 
 use tabmq::log::io::IoResult;
 use tabmq::log::{LogConfig, PartitionLog, ReadOutcome};

@@ -1,4 +1,5 @@
-//! tabmq in a headless browser: `cargo test --target wasm32-unknown-unknown`, or `wasm-pack test --headless --chrome`.
+//! tabmq in a headless browser: `cargo test --target wasm32-unknown-unknown`, or
+//! `wasm-pack test --headless --chrome`.
 //!
 //! To see what the project is, read these in order:
 //!
@@ -8,7 +9,8 @@
 //! - `rebalance`: the members of a group share a topic;
 //! - `backlog`: partitions take turns, and the page stays alive;
 //! - `election`: a leader is killed, and no acknowledged record is lost;
-//! - `queues`: an AMQP client publishes and consumes, through a queue server that is killed in between.
+//! - `queues`: an AMQP client publishes and consumes, through a queue server that is killed in
+//!   between.
 //!
 //! Except for `log`, they use `tabmq::Cluster` as an app would. `errors` shows how its calls fail.
 //! `broker`, `storage` and `turns` test the browser layer in detail.

@@ -29,7 +29,8 @@ async fn a_key_goes_to_the_partition_that_javas_client_chooses() -> Result<(), E
         .topic("orders", 12)
         .open()
         .await?;
-    // Java clears the hash's sign bit and takes the remainder. For a negative hash, `abs` would give another partition.
+    // Java clears the hash's sign bit and takes the remainder. For a negative hash, `abs` would
+    // give another partition.
     for (key, partition) in [("21", 0), ("foobar", 6), ("abc", 3)] {
         let stored = cluster
             .producer()

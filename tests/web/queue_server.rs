@@ -1,4 +1,5 @@
-//! The queue server with one AMQP client. Both do no I/O, so this file moves their bytes, while a test waits for a method.
+//! The queue server with one AMQP client. Both do no I/O, so this file moves their bytes, while a
+//! test waits for a method.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

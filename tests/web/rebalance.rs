@@ -1,4 +1,5 @@
-//! The members of a consumer group share the partitions of a topic, and divide them anew when one joins or leaves.
+//! The members of a consumer group share the partitions of a topic, and divide them anew when one
+//! joins or leaves.
 
 use tabmq::{Cluster, Consumer, Error, Record};
 use wasm_bindgen_test::wasm_bindgen_test;

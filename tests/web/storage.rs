@@ -458,9 +458,10 @@ async fn a_database_of_a_newer_version_is_refused_and_stays_as_it_is() {
     again.close();
 }
 
-/// Returns a function that closes a connection as a browser does by force (IndexedDB 3.0, "close a database
-/// connection"): it aborts the current transactions, then closes. A script can't abort a transaction after `commit`, as
-/// a browser can, so `commit` does nothing here. The second function restores IndexedDB for the other tests.
+/// Returns a function that closes a connection as a browser does by force (IndexedDB 3.0, "close a
+/// database connection"): it aborts the current transactions, then closes. A script can't abort a
+/// transaction after `commit`, as a browser can, so `commit` does nothing here. The second function
+/// restores IndexedDB for the other tests.
 fn closing_by_force() -> (Function, Function) {
     let text = "(() => {
         const live = new Map()

@@ -14,7 +14,8 @@ pub const TIMEOUT_MS: u32 = 60_000;
 
 #[wasm_bindgen]
 extern "C" {
-    /// Writes a line of the test runner's output. `console.log` would be shown only for a test that fails.
+    /// Writes a line of the test runner's output. `console.log` would be shown only for a test that
+    /// fails.
     #[wasm_bindgen(js_name = __wbg_test_output_writeln)]
     pub fn write_line(line: &str);
 }

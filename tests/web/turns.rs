@@ -1,4 +1,5 @@
-//! Only the latest owner of a database can write to it. Tested with a real IndexedDB, in a dedicated worker.
+//! Only the latest owner of a database can write to it. Tested with a real IndexedDB, in a
+//! dedicated worker.
 
 use bytes::Bytes;
 use rexie::{Rexie, TransactionMode};

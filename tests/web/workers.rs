@@ -1,4 +1,5 @@
-//! A cluster of three brokers, each in a Web Worker with its own IndexedDB database, with a producer and a consumer.
+//! A cluster of three brokers, each in a Web Worker with its own IndexedDB database, with a
+//! producer and a consumer.
 
 use futures_util::{StreamExt, TryStreamExt};
 use tabmq::{Cluster, Error, NewTopic, Record};

@@ -1,4 +1,5 @@
-//! A form sends orders to a topic, and a consumer lists them. Several tabs share the orders between them.
+//! A form sends orders to a topic, and a consumer lists them. Several tabs share the orders between
+//! them.
 
 use tabmq::{Cluster, Producer, Record};
 use wasm_bindgen::prelude::*;

@@ -1,4 +1,5 @@
-//! Where a consumer's program works on its records, one at a time, and writes their results. It enters the work in the ledger.
+//! Where a consumer's program works on its records, one at a time, and writes their results. It
+//! enters the work in the ledger.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -92,7 +93,8 @@ impl Desk {
         );
     }
 
-    /// Works on the first task. Returns it after its last attempt, as poison if it must not be acknowledged.
+    /// Works on the first task. Returns it after its last attempt, as poison if it must not be
+    /// acknowledged.
     pub fn work(&mut self, lab: &mut Observed, status: &mut Status) -> Option<Task> {
         let Task {
             record,

@@ -1,6 +1,7 @@
 //! A program in a consumer group.
 //!
-//! For each batch it goes through these phases, and waits for the results of its calls between them:
+//! For each batch it goes through these phases, and waits for the results of its calls between
+//! them:
 //!
 //! | phase | the program |
 //! |---|---|

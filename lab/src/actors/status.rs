@@ -20,7 +20,8 @@ pub struct Status {
     pub partitions: Vec<i32>,
     /// The record on which a consumer works.
     pub working: Option<RecordId>,
-    /// The last records that a consumer has processed, newest first, each with whether its group had done so before.
+    /// The last records that a consumer has processed, newest first, each with whether its group
+    /// had done so before.
     #[serde(skip)]
     pub received: VecDeque<(RecordId, bool)>,
 }

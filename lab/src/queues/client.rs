@@ -1,4 +1,5 @@
-//! A publisher or a worker with its process: it starts, stops and is killed, and has a connection while it runs.
+//! A publisher or a worker with its process: it starts, stops and is killed, and has a connection
+//! while it runs.
 
 use std::collections::VecDeque;
 use std::rc::Rc;

@@ -1,5 +1,5 @@
-//! A program's connection with the queue server: a real AMQP client with one channel, or a real STOMP client. It connects
-//! again when it ends.
+//! A program's connection with the queue server: a real AMQP client with one channel, or a real
+//! STOMP client. It connects again when it ends.
 
 use std::collections::VecDeque;
 
@@ -157,7 +157,8 @@ impl Connection {
             match read {
                 Ok(frame) if frame.command == "CONNECTED" => self.said.push_back(Said::Opened),
                 Ok(frame) if frame.command != "ERROR" => self.said.push_back(Said::Frame(frame)),
-                // Its last connection may still have the client id. The server closes this one, and another follows.
+                // Its last connection may still have the client id. The server closes this one, and
+                // another follows.
                 Ok(_) if !client.is_connected => {}
                 Ok(error) => self.refused(host, now, error.text("message").unwrap_or_default()),
                 Err(fault) => self.refused(host, now, fault.to_owned()),

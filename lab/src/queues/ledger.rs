@@ -1,5 +1,5 @@
-//! What became of each message. It enters the server's trace and the clients' own steps, and notes each as a fact whose
-//! cause is the step before it.
+//! What became of each message. It enters the server's trace and the clients' own steps, and notes
+//! each as a fact whose cause is the step before it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -71,7 +71,8 @@ pub struct Ledger {
     forwarding: BTreeSet<(i32, Name)>,
     /// How many times the server has delivered each message from each queue.
     deliveries: BTreeMap<(i32, Name), usize>,
-    /// The highest number that was finished from each queue: of all messages, and of those with each key.
+    /// The highest number that was finished from each queue: of all messages, and of those with
+    /// each key.
     newest: BTreeMap<(Name, Option<Name>), i32>,
     /// The worker that got the last message with each key, by queue and key.
     last_receivers: BTreeMap<(Name, Name), Name>,
@@ -87,7 +88,8 @@ pub fn number_in(body: &str) -> Option<i32> {
 }
 
 impl Ledger {
-    /// The counted messages whose publisher, queue or worker is `chosen`, each as often as it was counted.
+    /// The counted messages whose publisher, queue or worker is `chosen`, each as often as it was
+    /// counted.
     pub fn counted(&self, what: Counted, chosen: impl Fn(&str) -> bool) -> Vec<i32> {
         let is_chosen = |(number, queue, worker): &Place| {
             queue
@@ -145,8 +147,8 @@ impl Ledger {
         self.ids.get(&(number, queue.clone())).copied().unwrap_or(0)
     }
 
-    /// How many times a message was delivered from a queue. The server's flag `redelivered` does not tell: after a
-    /// restart, it is set for every message that the server has loaded.
+    /// How many times a message was delivered from a queue. The server's flag `redelivered` does
+    /// not tell: after a restart, it is set for every message that the server has loaded.
     pub fn deliveries_of(&self, number: i32, queue: &str) -> usize {
         self.deliveries
             .get(&(number, Name::of(queue)))
@@ -159,7 +161,8 @@ impl Ledger {
         self.held.get(&(Name::of(queue), id)).copied()
     }
 
-    /// Enters a publisher's message with this `index`, and returns its number. `cause` is its command, or its publisher's start.
+    /// Enters a publisher's message with this `index`, and returns its number. `cause` is its
+    /// command, or its publisher's start.
     pub fn publish(
         &mut self,
         to: &mut Recorder,
@@ -305,7 +308,8 @@ impl Ledger {
         }
     }
 
-    /// The server has ended before its deliveries without acks reached a worker, but for those that it `has`.
+    /// The server has ended before its deliveries without acks reached a worker, but for those that
+    /// it `has`.
     pub fn miss(
         &mut self,
         to: &mut Recorder,
@@ -336,7 +340,8 @@ impl Ledger {
         );
     }
 
-    /// A server has loaded `found`: queue, id, and the number if the body is in memory. `end` is its predecessor's.
+    /// A server has loaded `found`: queue, id, and the number if the body is in memory. `end` is
+    /// its predecessor's.
     pub fn reload(
         &mut self,
         to: &mut Recorder,
@@ -371,7 +376,8 @@ impl Ledger {
         self.lose(to, &Name::of(SERVER), end, gone);
     }
 
-    /// Enters an event of the server's trace. `worker` is the receiver of a delivery. Returns the message's number.
+    /// Enters an event of the server's trace. `worker` is the receiver of a delivery. Returns the
+    /// message's number.
     pub fn hear(&mut self, to: &mut Recorder, event: &Event, worker: Option<&Name>) -> Option<i32> {
         use Event::*;
         let (queue, message) = match event {
@@ -417,7 +423,8 @@ impl Ledger {
                 (step, redelivered.then_some(Counted::Redelivered))
             }
             Requeued { .. } => {
-                // A worker that gives a message back has released it. Otherwise its connection has ended.
+                // A worker that gives a message back has released it. Otherwise its connection has
+                // ended.
                 cause = self
                     .holders
                     .remove(&copy)
@@ -489,7 +496,8 @@ impl Ledger {
         self.forget(Counted::Vanished, number, Some(queue));
     }
 
-    /// Counts messages as vanished, unless their work is done or their publisher still waits for a confirm.
+    /// Counts messages as vanished, unless their work is done or their publisher still waits for a
+    /// confirm.
     fn lose(
         &mut self,
         to: &mut Recorder,

@@ -1,9 +1,11 @@
-//! The queue server and its clients in a run. They exist from the first command about queues on, so a run without such a
-//! command has no trace of them.
+//! The queue server and its clients in a run. They exist from the first command about queues on, so
+//! a run without such a command has no trace of them.
 //!
-//! - `spec`: the fields of the commands. `admin` declares; a `client` is a `publisher` or a `worker`, with a `connection`.
+//! - `spec`: the fields of the commands. `admin` declares; a `client` is a `publisher` or a
+//!   `worker`, with a `connection`.
 //! - `jms`: what differs for a client that speaks STOMP.
-//! - `ledger`: what became of each message. It notes each `step` as a fact. `scene`: what the page draws.
+//! - `ledger`: what became of each message. It notes each `step` as a fact. `scene`: what the page
+//!   draws.
 
 mod admin;
 mod client;
@@ -72,7 +74,8 @@ pub struct QueueSide {
     destinations: BTreeSet<Destination>,
     subscriptions: Subscriptions,
     pub ledger: Ledger,
-    /// The last events, each with its time, and with positions in `clients` for its connection and consumer.
+    /// The last events, each with its time, and with positions in `clients` for its connection and
+    /// consumer.
     events: VecDeque<Rc<Value>>,
 }
 
@@ -145,7 +148,8 @@ impl QueueSide {
         queues.filter_map(|queue| queue[field].as_i64()).sum()
     }
 
-    /// The time from the first publish to the last message that a `chosen` worker or queue has finished, in ms.
+    /// The time from the first publish to the last message that a `chosen` worker or queue has
+    /// finished, in ms.
     pub fn drain_ms(&self, chosen: impl Fn(&str) -> bool) -> i32 {
         let last = self
             .ledger
@@ -395,7 +399,8 @@ impl QueueSide {
                 } else {
                     management::scene(queues, VHOST, messages.into())
                 };
-                // The server offers each of Kafka's topics as a stream. The Lab draws those as logs.
+                // The server offers each of Kafka's topics as a stream. The Lab draws those as
+                // logs.
                 if let Some(queues) = seen["queues"].as_array_mut() {
                     queues.retain(|queue| queue["type"] != "stream");
                 }

@@ -1,5 +1,6 @@
-//! A program that publishes numbered messages at a steady pace, while it is connected. With confirms, or receipts, it keeps each
-//! message until its confirm, and publishes what is left again on its next connection.
+//! A program that publishes numbered messages at a steady pace, while it is connected. With
+//! confirms, or receipts, it keeps each message until its confirm, and publishes what is left again
+//! on its next connection.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;

@@ -1,4 +1,5 @@
-//! The queue server with its clients, as the page draws them. `www/js/lab/queues/types.d.ts` has the shapes.
+//! The queue server with its clients, as the page draws them. `www/js/lab/queues/types.d.ts` has
+//! the shapes.
 
 use serde_json::{Value, json};
 
@@ -10,7 +11,8 @@ use super::spec::WorkerSpec;
 /// How many messages of a queue, of a worker, or of those that are gone are drawn.
 pub const MESSAGES_MAX: u16 = 12;
 
-/// Adds the Lab's clients to the server's own scene. A client's id is its position, whichever connection it has.
+/// Adds the Lab's clients to the server's own scene. A client's id is its position, whichever
+/// connection it has.
 pub fn scene(seen: Value, clients: &[Client], ledger: &Ledger) -> Value {
     let (mut producers, mut consumers) = (Vec::new(), Vec::new());
     for (id, client) in clients.iter().enumerate() {
@@ -52,7 +54,8 @@ pub fn scene(seen: Value, clients: &[Client], ledger: &Ledger) -> Value {
     })
 }
 
-/// What a sender or a receiver has asked for, and the groups that the server has given to a receiver.
+/// What a sender or a receiver has asked for, and the groups that the server has given to a
+/// receiver.
 fn add_jms(json: &mut Value, client: &Client, seen: &Value, ledger: &Ledger) {
     let name = &client.status.name;
     match &client.spec {
@@ -67,7 +70,8 @@ fn add_jms(json: &mut Value, client: &Client, seen: &Value, ledger: &Ledger) {
                 name: topic,
             } = &receiver.destination;
             json["destination"] = receiver.destination.to_string().into();
-            // A subscription has its selector itself, and with its one consumer, groups mean nothing.
+            // A subscription has its selector itself, and with its one consumer, groups mean
+            // nothing.
             if *is_topic {
                 json["topic"] = json!(topic);
                 return;
@@ -114,7 +118,8 @@ fn is_active(name: &str, seen: &Value) -> bool {
         .unwrap_or(true)
 }
 
-/// A worker's messages are those that it really has: with automatic acks the server knows nothing of them.
+/// A worker's messages are those that it really has: with automatic acks the server knows nothing
+/// of them.
 fn consumer(id: usize, client: &Client, spec: &WorkerSpec, seen: &Value, ledger: &Ledger) -> Value {
     let message = |number, redelivered: bool| json!({ "id": ledger.id_of(number, &spec.queue), "number": number, "text": ledger.body_of(number), "routing_key": ledger.key_of(number).filter(|_| spec.jms.is_none()), "redelivered": redelivered });
     let held = client.tasks().take(MESSAGES_MAX.into()).map(|task| {

@@ -17,7 +17,8 @@ pub struct Status {
     pub count: Option<i32>,
     /// The number of messages published or finished.
     pub done: i32,
-    /// The last messages that a worker has finished, newest first, each with whether that was a repeat.
+    /// The last messages that a worker has finished, newest first, each with whether that was a
+    /// repeat.
     pub finished: VecDeque<(i32, bool)>,
     /// True once a worker was killed by its `crashOn`. It does not happen again after a restart.
     pub has_crashed: bool,

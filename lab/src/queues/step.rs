@@ -1,4 +1,5 @@
-//! What the queue server or one of its clients has done with messages: the facts of a run with queues.
+//! What the queue server or one of its clients has done with messages: the facts of a run with
+//! queues.
 
 use serde::Serialize;
 use tabmq_queues::{DeathReason, DropReason};
@@ -66,7 +67,8 @@ pub enum Step {
         to: Name,
     },
 
-    /// Nobody has the messages any more, and no rule has dropped them. The fact's node had them last.
+    /// Nobody has the messages any more, and no rule has dropped them. The fact's node had them
+    /// last.
     Vanished,
 }
 

@@ -1,5 +1,5 @@
-//! A program that consumes a queue or a subscription, and works on one delivery at a time. It acknowledges a
-//! delivery when the server has confirmed every copy that it has sent of it.
+//! A program that consumes a queue or a subscription, and works on one delivery at a time. It
+//! acknowledges a delivery when the server has confirmed every copy that it has sent of it.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;

@@ -6,7 +6,8 @@ use tabmq_lab::{Lesson, Run};
 use super::queues::{causes_of, count, faults, lesson_at_end};
 use super::{ask, figure, played, sight, with_checks};
 
-/// Two printers that share a queue by groups, a durable subscriber with a selector, and a plain one. With `more` commands.
+/// Two printers that share a queue by groups, a durable subscriber with a selector, and a plain
+/// one. With `more` commands.
 fn with_jms(more: Value) -> Value {
     let (topic, queue) = ("/topic/VirtualTopic.t", "/queue/Consumer.a.VirtualTopic.t");
     let mut commands = vec![

@@ -1,7 +1,7 @@
 //! Runs the brokers with real time, and with storage in memory.
 //!
-//! One thread runs all brokers, one input at a time. Each connection has a thread that reads from its socket and one
-//! that writes to it.
+//! One thread runs all brokers, one input at a time. Each connection has a thread that reads from
+//! its socket and one that writes to it.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher, RandomState};
@@ -196,7 +196,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// True if all live brokers may lead and know this of each other, or if they are too few to get there.
+    /// True if all live brokers may lead and know this of each other, or if they are too few to get
+    /// there.
     fn is_settled(&self) -> bool {
         let Some((id, first)) = self.nodes.first_key_value() else {
             return true;

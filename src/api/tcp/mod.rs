@@ -21,8 +21,9 @@ const HAPPENINGS_MAX: usize = 64;
 const BROKERS_MAX: u32 = 9;
 const READY_WAIT: Duration = Duration::from_secs(60);
 
-/// Brokers that listen on 127.0.0.1, for any Kafka client. They run in a background thread, need no async runtime, and keep
-/// their records in memory. Dropping the cluster stops them and frees their ports.
+/// Brokers that listen on 127.0.0.1, for any Kafka client. They run in a background thread, need no
+/// async runtime, and keep their records in memory. Dropping the cluster stops them and frees their
+/// ports.
 ///
 /// ```
 /// # use tabmq_api as tabmq;
@@ -53,7 +54,8 @@ pub struct TcpClusterBuilder {
 }
 
 impl TcpClusterBuilder {
-    /// Sets the number of brokers, from 1 (the default) to 9. The first 1, 3 or 5 elect the controller.
+    /// Sets the number of brokers, from 1 (the default) to 9. The first 1, 3 or 5 elect the
+    /// controller.
     pub fn brokers(self, count: u32) -> Self {
         Self {
             brokers: count,
@@ -61,13 +63,14 @@ impl TcpClusterBuilder {
         }
     }
 
-    /// Sets the port of broker 1. The others get the following ports. By default, each broker takes a free port.
+    /// Sets the port of broker 1. The others get the following ports. By default, each broker takes
+    /// a free port.
     pub fn port(self, port: u16) -> Self {
         Self { port, ..self }
     }
 
-    /// Chooses the default timeouts. A failover takes about 9 s with [`Profile::Kafka`], the default, and 1 s with
-    /// [`Profile::Lab`].
+    /// Chooses the default timeouts. A failover takes about 9 s with [`Profile::Kafka`], the
+    /// default, and 1 s with [`Profile::Lab`].
     pub fn profile(self, profile: Profile) -> Self {
         Self {
             profile,
@@ -76,8 +79,8 @@ impl TcpClusterBuilder {
         }
     }
 
-    /// Chooses the profile `test` instead of a [`Profile`]. It has Kafka's timeouts, but clients with their default settings join,
-    /// rebalance and stop sooner.
+    /// Chooses the profile `test` instead of a [`Profile`]. It has Kafka's timeouts, but clients
+    /// with their default settings join, rebalance and stop sooner.
     pub fn test_profile(self) -> Self {
         Self {
             profile: Profile::Kafka,
@@ -106,7 +109,8 @@ impl TcpClusterBuilder {
                 self.port, self.brokers
             )));
         }
-        // Before the channel, so that after an error it is closed first, and no listener waits for it.
+        // Before the channel, so that after an error it is closed first, and no listener waits for
+        // it.
         let (mut listeners, mut configs) = (Vec::new(), Vec::new());
         let (happenings, inbox) = sync_channel(HAPPENINGS_MAX);
         for index in 0..self.brokers as u16 {
@@ -186,7 +190,8 @@ impl TcpCluster {
         }
     }
 
-    /// The addresses of brokers 1, 2 and so on, separated by commas, for a client's `bootstrap.servers`.
+    /// The addresses of brokers 1, 2 and so on, separated by commas, for a client's
+    /// `bootstrap.servers`.
     pub fn bootstrap_servers(&self) -> String {
         self.listeners
             .iter()
@@ -195,13 +200,15 @@ impl TcpCluster {
             .join(",")
     }
 
-    /// Crashes a broker, which keeps its records. It also keeps its port, but closes every connection at once.
+    /// Crashes a broker, which keeps its records. It also keeps its port, but closes every
+    /// connection at once.
     pub fn kill(&self, broker: i32) -> Result<(), Error> {
         self.ask(|answer| Happening::Kill(BrokerId(broker), answer))?
             .map_err(invalid)
     }
 
-    /// Starts a killed broker again. Waits until it may lead partitions, unless too few brokers run to elect a controller.
+    /// Starts a killed broker again. Waits until it may lead partitions, unless too few brokers run
+    /// to elect a controller.
     pub fn start(&self, broker: i32) -> Result<(), Error> {
         self.ask(|answer| Happening::Start(BrokerId(broker), answer))?
             .map_err(invalid)?;
@@ -238,7 +245,8 @@ impl Drop for TcpCluster {
     }
 }
 
-/// A config has no effect if its documentation says so, or that of the topic config that inherits it.
+/// A config has no effect if its documentation says so, or that of the topic config that inherits
+/// it.
 fn warn_of_ignored(config: &BrokerConfig) {
     let entries = config
         .entries()

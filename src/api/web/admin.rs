@@ -110,7 +110,8 @@ impl NewTopic {
 }
 
 impl Admin {
-    /// Creates a topic and waits for its leaders. Fails with the code `TOPIC_ALREADY_EXISTS` if it exists.
+    /// Creates a topic and waits for its leaders. Fails with the code `TOPIC_ALREADY_EXISTS` if it
+    /// exists.
     pub async fn create_topic(&self, topic: NewTopic) -> Result<(), Error> {
         if self.call("createTopics", &topic.spec).await?.is_truthy() {
             return Ok(());

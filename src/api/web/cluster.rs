@@ -20,10 +20,12 @@ use crate::error::Error;
 
 /// A cluster in a browser. Each broker runs in a Web Worker and stores its records in IndexedDB.
 ///
-/// Tabs that open the same name share one cluster, whether they use this crate or the npm package. Clones are cheap. The
-/// cluster closes when all clones, and all clients and streams made from them, have been dropped.
+/// Tabs that open the same name share one cluster, whether they use this crate or the npm package.
+/// Clones are cheap. The cluster closes when all clones, and all clients and streams made from
+/// them, have been dropped.
 ///
-/// Clones are equal, and the type is `Send + Sync` unless the wasm is built with atomics, so it fits the context of Yew and Leptos.
+/// Clones are equal, and the type is `Send + Sync` unless the wasm is built with atomics, so it
+/// fits the context of Yew and Leptos.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Cluster {
     pub(super) shared: Arc<Shared>,
@@ -54,8 +56,8 @@ impl ClusterBuilder {
         self
     }
 
-    /// Creates a topic if it is missing, and again after [`Cluster::reset`]. As in Kafka, it has one replica unless you set
-    /// `default.replication.factor`.
+    /// Creates a topic if it is missing, and again after [`Cluster::reset`]. As in Kafka, it has
+    /// one replica unless you set `default.replication.factor`.
     pub fn topic(self, name: impl Into<String>, partitions: u32) -> Self {
         self.topic_with(NewTopic::new(name, partitions))
     }
@@ -72,8 +74,8 @@ impl ClusterBuilder {
         self
     }
 
-    /// Chooses the default timeouts. A failover takes about 9 s with [`Profile::Kafka`], the default, and 1 s with
-    /// [`Profile::Lab`].
+    /// Chooses the default timeouts. A failover takes about 9 s with [`Profile::Kafka`], the
+    /// default, and 1 s with [`Profile::Lab`].
     pub fn profile(mut self, profile: Profile) -> Self {
         self.options.profile = Some(if profile == Profile::Lab {
             "lab"
@@ -83,14 +85,15 @@ impl ClusterBuilder {
         self
     }
 
-    /// Chooses the profile `test` instead of a [`Profile`]. It has Kafka's timeouts, but groups form and rebalance sooner. It is
-    /// not stored with the cluster.
+    /// Chooses the profile `test` instead of a [`Profile`]. It has Kafka's timeouts, but groups
+    /// form and rebalance sooner. It is not stored with the cluster.
     pub fn test_profile(mut self) -> Self {
         self.options.profile = Some("test");
         self
     }
 
-    /// Keeps the records in memory until the cluster closes. Such a cluster is not shared, whatever its name.
+    /// Keeps the records in memory until the cluster closes. Such a cluster is not shared, whatever
+    /// its name.
     pub fn in_memory(mut self) -> Self {
         self.options.storage = Some("memory");
         self
@@ -119,7 +122,8 @@ impl Cluster {
         }
     }
 
-    /// Wraps a cluster that the npm package's `createCluster` has opened. Dropping the result does not close it.
+    /// Wraps a cluster that the npm package's `createCluster` has opened. Dropping the result does
+    /// not close it.
     pub fn from_js(cluster: JsValue) -> Result<Self, Error> {
         Ok(Self {
             shared: Shared::new(cluster, false)?,
@@ -143,8 +147,9 @@ impl Cluster {
         ConsumerBuilder::new(Arc::clone(&self.shared), group.into())
     }
 
-    /// Reads all partitions of a topic without a group. `from` has pairs of a partition and the first offset to read there.
-    /// Other partitions begin with their first record, and an offset beyond the end means the end.
+    /// Reads all partitions of a topic without a group. `from` has pairs of a partition and the
+    /// first offset to read there. Other partitions begin with their first record, and an offset
+    /// beyond the end means the end.
     pub async fn read(
         &self,
         topic: &str,
@@ -160,17 +165,20 @@ impl Cluster {
         }
     }
 
-    /// Returns a stream of elections, rebalances and other events. The first stream also gets those from the start.
+    /// Returns a stream of elections, rebalances and other events. The first stream also gets those
+    /// from the start.
     pub fn events(&self) -> Events {
         Events::new(Arc::clone(&self.shared))
     }
 
-    /// Waits until a group has at least so many consumers, and they will get every record that is sent afterwards.
+    /// Waits until a group has at least so many consumers, and they will get every record that is
+    /// sent afterwards.
     pub fn wait_for(&self, group: impl Into<String>, consumers: u32) -> Wait {
         Wait::new(&self.shared, "waitFor", Some(consumers)).group(group)
     }
 
-    /// Waits until every group with members has committed all its records, and every queue with consumers is empty.
+    /// Waits until every group with members has committed all its records, and every queue with
+    /// consumers is empty.
     pub fn drained(&self) -> Wait {
         Wait::new(&self.shared, "drained", None)
     }
@@ -196,7 +204,8 @@ impl Cluster {
             .map(drop)
     }
 
-    /// Deletes all topics and groups, and creates the builder's topics again. Consumers join their groups anew.
+    /// Deletes all topics and groups, and creates the builder's topics again. Consumers join their
+    /// groups anew.
     pub async fn reset(&self) -> Result<(), Error> {
         self.shared
             .call(self.as_js(), "reset", JsValue::UNDEFINED)
@@ -204,8 +213,8 @@ impl Cluster {
             .map(drop)
     }
 
-    /// Waits up to 10 s for pending sends, then closes the cluster in this tab and keeps its data. If other tabs have it
-    /// open, one of them takes over.
+    /// Waits up to 10 s for pending sends, then closes the cluster in this tab and keeps its data.
+    /// If other tabs have it open, one of them takes over.
     pub async fn close(&self) -> Result<(), Error> {
         self.end("close").await
     }

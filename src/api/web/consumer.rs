@@ -42,8 +42,9 @@ impl ConsumerBuilder {
         }
     }
 
-    /// Reads a partition from its first record if the group has committed no offset for it. By default, the consumer then
-    /// gets only the records that are sent after [`subscribe`](Self::subscribe).
+    /// Reads a partition from its first record if the group has committed no offset for it. By
+    /// default, the consumer then gets only the records that are sent after
+    /// [`subscribe`](Self::subscribe).
     pub fn from_beginning(self) -> Self {
         Self {
             from_beginning: true,
@@ -51,14 +52,15 @@ impl ConsumerBuilder {
         }
     }
 
-    /// Sets how long you may work on one message before the group gives your partitions to other members. The default is
-    /// one minute, and the maximum is a day.
+    /// Sets how long you may work on one message before the group gives your partitions to other
+    /// members. The default is one minute, and the maximum is a day.
     pub fn max_poll_interval(mut self, interval: Duration) -> Self {
         self.options.max_poll_interval = Some(interval.as_millis() as f64);
         self
     }
 
-    /// Joins the group, and waits until partitions are assigned. Topics that do not exist are created.
+    /// Joins the group, and waits until partitions are assigned. Topics that do not exist are
+    /// created.
     pub async fn subscribe(
         self,
         topics: impl IntoIterator<Item = impl AsRef<str>>,
@@ -81,10 +83,12 @@ impl ConsumerBuilder {
     }
 }
 
-/// A member of a consumer group, and a `futures::Stream` of its messages. Dropping it leaves the group.
+/// A member of a consumer group, and a `futures::Stream` of its messages. Dropping it leaves the
+/// group.
 ///
-/// Nothing is committed automatically. After a reload or a rebalance, the group reads again what you have not committed. A
-/// rebalance waits until you have committed the current message or asked for the next one.
+/// Nothing is committed automatically. After a reload or a rebalance, the group reads again what
+/// you have not committed. A rebalance waits until you have committed the current message or asked
+/// for the next one.
 pub struct Consumer {
     messages: Messages,
 }
@@ -93,21 +97,24 @@ js::opaque_debug!(Consumer);
 impl Consumer {
     /// Waits for the next message. Dropping the future loses no message.
     ///
-    /// If the consumer cannot go on, for example because the cluster is closed, this returns that error once, and then `None`.
+    /// If the consumer cannot go on, for example because the cluster is closed, this returns that
+    /// error once, and then `None`.
     pub async fn next(&mut self) -> Option<Result<Message, Error>> {
         self.messages.next().await
     }
 
-    /// Marks this message, and all earlier ones of its partition, as processed by the group. As in Kafka, the last commit
-    /// counts, so committing an older message moves the group back.
+    /// Marks this message, and all earlier ones of its partition, as processed by the group. As in
+    /// Kafka, the last commit counts, so committing an older message moves the group back.
     ///
-    /// This fails if the consumer has lost the partition, for example while its tab was paused. Keep reading in that case:
-    /// the consumer joins again, and the group delivers the message again.
+    /// This fails if the consumer has lost the partition, for example while its tab was paused.
+    /// Keep reading in that case: the consumer joins again, and the group delivers the message
+    /// again.
     pub fn commit(&self, message: &Message) -> impl Future<Output = Result<(), Error>> + use<> {
         commit_with(Reader::commit, &self.messages.client, message)
     }
 
-    /// Returns a handle that commits messages which you process concurrently. Call this before you read them.
+    /// Returns a handle that commits messages which you process concurrently. Call this before you
+    /// read them.
     pub fn committer(&self) -> Committer {
         self.messages.client.reader.track();
         Committer {
@@ -115,7 +122,8 @@ impl Consumer {
         }
     }
 
-    /// The topics and partitions that this member reads, sorted. The list is empty during a rebalance.
+    /// The topics and partitions that this member reads, sorted. The list is empty during a
+    /// rebalance.
     pub fn assignment(&self) -> Vec<(String, i32)> {
         let mut partitions: Vec<_> =
             js::from_js(self.messages.client.reader.assignment()).unwrap_or_default();
@@ -138,7 +146,8 @@ impl Stream for Consumer {
     }
 }
 
-/// Commits a [`Consumer`]'s messages in any order. A dropped consumer stays in its group until its committers are dropped too.
+/// Commits a [`Consumer`]'s messages in any order. A dropped consumer stays in its group until its
+/// committers are dropped too.
 #[derive(Clone)]
 pub struct Committer {
     client: Arc<Client>,
@@ -146,8 +155,8 @@ pub struct Committer {
 js::opaque_debug!(Committer);
 
 impl Committer {
-    /// Marks only this message as processed. The group's offset stops at the partition's first unmarked message, so call
-    /// this for every message. It can fail like [`Consumer::commit`].
+    /// Marks only this message as processed. The group's offset stops at the partition's first
+    /// unmarked message, so call this for every message. It can fail like [`Consumer::commit`].
     pub fn commit(&self, message: &Message) -> impl Future<Output = Result<(), Error>> + use<> {
         commit_with(Reader::finish, &self.client, message)
     }

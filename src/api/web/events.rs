@@ -11,7 +11,8 @@ use wasm_bindgen::JsValue;
 
 use super::js::{self, EventQueue, Shared, Waiter};
 
-/// Something that happened in a cluster. Its kinds and fields are those of the npm package's `ClusterEvent`.
+/// Something that happened in a cluster. Its kinds and fields are those of the npm package's
+/// `ClusterEvent`.
 #[derive(Debug, Clone)]
 pub struct Event {
     kind: String,
@@ -24,13 +25,15 @@ impl Event {
         &self.kind
     }
 
-    /// Reads a field, such as `broker`, `at` or `topic`. Returns `None` if it is missing or has another type.
+    /// Reads a field, such as `broker`, `at` or `topic`. Returns `None` if it is missing or has
+    /// another type.
     pub fn get<T: DeserializeOwned>(&self, field: &str) -> Option<T> {
         js::from_js(js::get(&self.fields, field)).ok()
     }
 }
 
-/// A `futures::Stream` of events that ends when the cluster closes. It keeps the newest 10,000 unread events.
+/// A `futures::Stream` of events that ends when the cluster closes. It keeps the newest 10,000
+/// unread events.
 pub struct Events {
     shared: Arc<Shared>,
     /// `None` if the cluster was closed from the start.

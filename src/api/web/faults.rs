@@ -125,7 +125,8 @@ impl InjectedFault {
 }
 
 impl Cluster {
-    /// Lets the next requests of clients fail, wait, or lose their response. The brokers must run in this tab.
+    /// Lets the next requests of clients fail, wait, or lose their response. The brokers must run
+    /// in this tab.
     pub fn inject_fault(&self, fault: Fault) -> Result<InjectedFault, Error> {
         let inject = js::get(self.as_js(), "injectFault").unchecked_into::<Function>();
         let fault = inject

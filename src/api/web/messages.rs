@@ -31,7 +31,8 @@ pub struct Message {
     pub key: Option<Bytes>,
     /// The value, or `None` for a tombstone.
     pub value: Option<Bytes>,
-    /// The headers, in the order in which they were sent. Only a header without a value can move, if names repeat or are numbers.
+    /// The headers, in the order in which they were sent. Only a header without a value can move,
+    /// if names repeat or are numbers.
     pub headers: Vec<(String, Option<Bytes>)>,
 }
 
@@ -41,7 +42,8 @@ impl Message {
         String::from_utf8_lossy(self.value.as_deref().unwrap_or_default())
     }
 
-    /// Parses the value as JSON, or fails with [`ErrorKind::InvalidInput`]. A tombstone counts as `null`.
+    /// Parses the value as JSON, or fails with [`ErrorKind::InvalidInput`]. A tombstone counts as
+    /// `null`.
     pub fn json<'a, T: Deserialize<'a>>(&'a self) -> Result<T, Error> {
         let Self {
             topic,
@@ -66,8 +68,8 @@ impl Message {
     }
 }
 
-/// A `futures::Stream` of a topic's messages, from [`Cluster::read`](crate::Cluster::read). At the end of the topic, it
-/// waits for new ones.
+/// A `futures::Stream` of a topic's messages, from [`Cluster::read`](crate::Cluster::read). At the
+/// end of the topic, it waits for new ones.
 pub struct Messages {
     pub(super) client: Arc<Client>,
     waiter: Waiter,
@@ -75,7 +77,8 @@ pub struct Messages {
 }
 js::opaque_debug!(Messages);
 
-/// The package's consumer. It can outlive the stream, which combinators drop before their last commits.
+/// The package's consumer. It can outlive the stream, which combinators drop before their last
+/// commits.
 pub(super) struct Client {
     pub shared: Arc<Shared>,
     pub reader: Reader,

@@ -1,4 +1,5 @@
-//! The API for web apps. It binds the npm package's JavaScript, which runs the workers and shares a cluster between tabs.
+//! The API for web apps. It binds the npm package's JavaScript, which runs the workers and shares a
+//! cluster between tabs.
 
 mod admin;
 mod cluster;

@@ -49,7 +49,8 @@ impl Record {
         }
     }
 
-    /// Sets the value. A record without one is a tombstone, which deletes its key from a compacted topic.
+    /// Sets the value. A record without one is a tombstone, which deletes its key from a compacted
+    /// topic.
     pub fn value(self, value: impl AsRef<[u8]>) -> Self {
         Self {
             value: Some(value.as_ref().to_vec()),
@@ -81,7 +82,8 @@ impl Record {
         }
     }
 
-    /// Sets the timestamp in milliseconds since the Unix epoch. The default is the time of the send.
+    /// Sets the timestamp in milliseconds since the Unix epoch. The default is the time of the
+    /// send.
     pub fn timestamp(self, ms: i64) -> Self {
         Self {
             timestamp: Some(ms),
@@ -90,7 +92,8 @@ impl Record {
     }
 }
 
-/// For unit tests. The offset is 0, and so are the partition and the timestamp unless the record sets them.
+/// For unit tests. The offset is 0, and so are the partition and the timestamp unless the record
+/// sets them.
 impl From<Record> for Message {
     fn from(record: Record) -> Self {
         Self {
@@ -121,10 +124,11 @@ pub struct Delivery {
     pub offset: i64,
 }
 
-/// Sends records. It waits for all in-sync replicas, and retries for up to two minutes without causing duplicates.
+/// Sends records. It waits for all in-sync replicas, and retries for up to two minutes without
+/// causing duplicates.
 ///
-/// A send begins when you call it, not when you await it, so records keep the order of the calls. Dropping its future does
-/// not cancel it.
+/// A send begins when you call it, not when you await it, so records keep the order of the calls.
+/// Dropping its future does not cancel it.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Producer {
     pub(super) shared: Arc<Shared>,
@@ -138,8 +142,8 @@ impl Producer {
         async move { js::from_js(shared.wait(sent).await?).map(|[delivery]: [Delivery; 1]| delivery) }
     }
 
-    /// Sends many records at once, to any topics, and returns one [`Delivery`] for each partition that got some. After an
-    /// error, [`Error::outcomes`] says which records are stored.
+    /// Sends many records at once, to any topics, and returns one [`Delivery`] for each partition
+    /// that got some. After an error, [`Error::outcomes`] says which records are stored.
     pub fn send_batch<I: IntoIterator<Item = Record>>(
         &self,
         records: I,

@@ -11,8 +11,9 @@ use wasm_bindgen::{JsCast, JsValue};
 use super::js::{self, Shared};
 use crate::error::Error;
 
-/// The options of [`Cluster::wait_for`](super::Cluster::wait_for) or [`Cluster::drained`](super::Cluster::drained). Await it to
-/// begin, and drop the future to stop waiting.
+/// The options of [`Cluster::wait_for`](super::Cluster::wait_for) or
+/// [`Cluster::drained`](super::Cluster::drained). Await it to begin, and drop the future to stop
+/// waiting.
 #[derive(Clone)]
 #[must_use]
 pub struct Wait {
@@ -48,7 +49,8 @@ impl Wait {
         self
     }
 
-    /// Sets the time after which the wait fails, with an error that says what is outstanding. The default is 30 s.
+    /// Sets the time after which the wait fails, with an error that says what is outstanding. The
+    /// default is 30 s.
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.options.timeout = Some(timeout.as_millis().min(i32::MAX as u128) as u32);
         self

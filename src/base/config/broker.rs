@@ -1,6 +1,6 @@
-//! A broker's configuration: its identity, and its config values. A value can be set in four places; the first one that
-//! has it counts: dynamic config of this broker, dynamic config of all brokers, static config given at the start,
-//! default of the profile.
+//! A broker's configuration: its identity, and its config values. A value can be set in four
+//! places; the first one that has it counts: dynamic config of this broker, dynamic config of all
+//! brokers, static config given at the start, default of the profile.
 
 use std::borrow::Cow;
 
@@ -25,7 +25,8 @@ pub struct BrokerConfig {
     pub port: u16,
     /// `broker.rack`.
     pub rack: Option<String>,
-    /// True if this broker was started before, so that an empty storage means lost data and not a new broker.
+    /// True if this broker was started before, so that an empty storage means lost data and not a
+    /// new broker.
     pub has_run: bool,
     profile: Profile,
     has_kafka_3_defaults: bool,
@@ -78,8 +79,8 @@ typed! {
     quorum_election_backoff_max ms "controller.quorum.election.backoff.max.ms";
     /// A candidate without a majority after this long has lost.
     quorum_election_timeout ms "controller.quorum.election.timeout.ms";
-    /// A voter that could not fetch for this long starts an election. A leader resigns if no majority has fetched for
-    /// this long.
+    /// A voter that could not fetch for this long starts an election. A leader resigns if no
+    /// majority has fetched for this long.
     quorum_fetch_timeout ms "controller.quorum.fetch.timeout.ms";
     /// The size of one piece of a snapshot that a node fetches, in bytes.
     quorum_fetch_snapshot_max_bytes number "controller.quorum.fetch.snapshot.max.bytes";
@@ -117,7 +118,8 @@ typed! {
     fetch_session_cache_slots number "max.incremental.fetch.session.cache.slots";
     /// The metadata log gets a snapshot after this many bytes.
     metadata_max_record_bytes_between_snapshots number "metadata.log.max.record.bytes.between.snapshots";
-    /// The metadata log gets a snapshot this long after the last one, if it has grown. Zero: only its size counts.
+    /// The metadata log gets a snapshot this long after the last one, if it has grown. Zero: only
+    /// its size counts.
     metadata_max_snapshot_interval ms "metadata.log.max.snapshot.interval.ms";
     /// Number of partitions if a topic is created without one.
     num_partitions number "num.partitions";
@@ -137,7 +139,8 @@ typed! {
     producer_id_expiration ms "producer.id.expiration.ms";
     /// Bytes that a follower fetches from one partition per request.
     replica_fetch_max_bytes number "replica.fetch.max.bytes";
-    /// A leader answers a follower's fetch when it has at least this many bytes, or when the maximum wait is over.
+    /// A leader answers a follower's fetch when it has at least this many bytes, or when the
+    /// maximum wait is over.
     replica_fetch_min_bytes number "replica.fetch.min.bytes";
     /// Bytes that a follower fetches per request.
     replica_fetch_response_max_bytes number "replica.fetch.response.max.bytes";
@@ -209,8 +212,8 @@ impl BrokerConfig {
         Ok(())
     }
 
-    /// Replaces the dynamic configs. `own`: those of this broker. `shared`: those of all brokers. Invalid values are
-    /// ignored.
+    /// Replaces the dynamic configs. `own`: those of this broker. `shared`: those of all brokers.
+    /// Invalid values are ignored.
     pub fn set_dynamic(
         &mut self,
         own: SortedMap<String, String>,
@@ -229,8 +232,8 @@ impl BrokerConfig {
         (&self.own, &self.shared) == (own, shared)
     }
 
-    /// Checks dynamic broker configs, as Kafka's validator does. Unknown names are accepted, because they may belong to
-    /// a plugin.
+    /// Checks dynamic broker configs, as Kafka's validator does. Unknown names are accepted,
+    /// because they may belong to a plugin.
     pub fn check_dynamic(configs: &SortedMap<String, String>) -> Result<(), ConfigError> {
         let known = || {
             configs
@@ -337,8 +340,8 @@ impl BrokerConfig {
         })
     }
 
-    /// The values of `name` and of the configs it falls back to, the one that counts first. Leaves out the configs that
-    /// come before `name` in its family.
+    /// The values of `name` and of the configs it falls back to, the one that counts first. Leaves
+    /// out the configs that come before `name` in its family.
     pub(super) fn synonyms(&self, name: &'static str) -> Vec<Synonym> {
         let family = family(name);
         let layers = [
@@ -419,7 +422,8 @@ impl BrokerConfig {
     }
 }
 
-/// Gives a broker that has not started the defaults from before Kafka 4.0. It is no method, so that the released type gets none.
+/// Gives a broker that has not started the defaults from before Kafka 4.0. It is no method, so that
+/// the released type gets none.
 pub fn use_kafka_3_defaults(config: &mut BrokerConfig) {
     config.has_kafka_3_defaults = true;
     config.values = Values::of(config);

@@ -1,5 +1,5 @@
-//! The table of broker configs, ordered by name. If a default or bound differs from Kafka 4.4's, a comment has Kafka's
-//! value and the reason.
+//! The table of broker configs, ordered by name. If a default or bound differs from Kafka 4.4's, a
+//! comment has Kafka's value and the reason.
 
 use super::kind::{int_from, long_from};
 use super::topics::{CLEANUP_POLICY, CODECS, TIMESTAMP_TYPES};
@@ -12,7 +12,8 @@ pub(super) fn row(name: &str) -> Option<&'static Row> {
         .and_then(|at| BROKER.get(at))
 }
 
-/// Configs that set the same value, for example in different units. The first one that is set counts.
+/// Configs that set the same value, for example in different units. The first one that is set
+/// counts.
 const FAMILIES: &[&[&str]] = &[
     &[
         "log.retention.ms",
@@ -211,8 +212,8 @@ pub(super) const BROKER: &[Row] = &[
         "The default of a topic's segment.jitter.ms; if it has no value, log.roll.jitter.hours counts.").dynamic(),
     Row::unset("log.roll.ms", long_from(1),
         "The default of a topic's segment.ms; if it has no value, log.roll.hours counts.").dynamic(),
-    // Kafka: 1 GiB, at least 1 MiB. Opening reads the whole last segment of each log, and deletion removes only whole
-    // segments.
+    // Kafka: 1 GiB, at least 1 MiB. Opening reads the whole last segment of each log, and deletion
+    // removes only whole segments.
     Row::new("log.segment.bytes", int_from(1024), "8388608",
         "The default of a topic's segment.bytes.").lab("4194304").dynamic(),
     Row::new("log.segment.delete.delay.ms", long_from(0), "60000",
@@ -223,7 +224,8 @@ pub(super) const BROKER: &[Row] = &[
         "Maximum number of fetch sessions of a broker."),
     Row::new("message.max.bytes", int_from(0), "1048588",
         "The default of a topic's max.message.bytes.").dynamic(),
-    // Kafka: 20971520. Records since the last snapshot but one are held in memory, and read on opening.
+    // Kafka: 20971520. Records since the last snapshot but one are held in memory, and read on
+    // opening.
     Row::new("metadata.log.max.record.bytes.between.snapshots", long_from(1), "8388608",
         "The metadata log gets a snapshot after this many bytes.").lab("65536"),
     Row::new("metadata.log.max.snapshot.interval.ms", long_from(0), "3600000",

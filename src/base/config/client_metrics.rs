@@ -1,5 +1,5 @@
-//! Configs of client metrics subscriptions (KIP-714), for `kafka-client-metrics`. They are stored and described, but have no
-//! effect: brokers here collect no metrics from clients.
+//! Configs of client metrics subscriptions (KIP-714), for `kafka-client-metrics`. They are stored
+//! and described, but have no effect: brokers here collect no metrics from clients.
 
 use super::kind::items;
 use super::topic::entry;
@@ -40,7 +40,8 @@ pub fn client_metrics_entries(
         .collect()
 }
 
-/// Checks the configs of a subscription like Kafka's `ClientMetricsConfigs`, except the syntax of regular expressions.
+/// Checks the configs of a subscription like Kafka's `ClientMetricsConfigs`, except the syntax of
+/// regular expressions.
 pub fn check_client_metrics(own: &SortedMap<String, String>) -> Result<(), ConfigError> {
     for (name, value) in own {
         let row = CLIENT_METRICS

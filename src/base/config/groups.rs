@@ -1,5 +1,6 @@
-//! The table of group configs, ordered by name: those of Kafka 4.4, except for Streams groups (KIP-1071) and internal
-//! ones. They are for the new consumer protocol (KIP-848) and for share groups (KIP-932).
+//! The table of group configs, ordered by name: those of Kafka 4.4, except for Streams groups
+//! (KIP-1071) and internal ones. They are for the new consumer protocol (KIP-848) and for share
+//! groups (KIP-932).
 
 use super::kind::int_from;
 use super::{Kind, Row};

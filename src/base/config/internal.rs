@@ -1,9 +1,9 @@
-//! The table of internal topics: their names, their coordinators, and the configs that they are created with. Code that
-//! treats internal topics differently must ask this module.
+//! The table of internal topics: their names, their coordinators, and the configs that they are
+//! created with. Code that treats internal topics differently must ask this module.
 //!
-//! Each coordinator (of groups, transactions, share groups) keeps its state in one internal topic. The broker that
-//! leads a partition of the topic coordinates the groups or transactions in that partition. The quorum's log has a
-//! similar name, but is not a topic.
+//! Each coordinator (of groups, transactions, share groups) keeps its state in one internal topic.
+//! The broker that leads a partition of the topic coordinates the groups or transactions in that
+//! partition. The quorum's log has a similar name, but is not a topic.
 
 use super::BrokerConfig;
 
@@ -53,7 +53,8 @@ pub struct Creation {
     pub configs: Vec<(&'static str, String)>,
 }
 
-/// The name of the quorum's log. It does not appear in the brokers' metadata, and no topic may have this name.
+/// The name of the quorum's log. It does not appear in the brokers' metadata, and no topic may have
+/// this name.
 pub const METADATA_TOPIC: &str = crate::types::METADATA_TOPIC;
 
 /// Groups and their committed offsets.
@@ -97,8 +98,8 @@ pub const SHARES_TOPIC: &InternalTopic = &InternalTopic {
     partitions: "share.coordinator.state.topic.num.partitions",
     replication_factor: "share.coordinator.state.topic.replication.factor",
     configs: &[
-        // Each record here has the whole state of its key. Kafka's may have a part of it, so there the coordinator itself
-        // deletes obsolete records, and the policy is `delete`.
+        // Each record here has the whole state of its key. Kafka's may have a part of it, so there
+        // the coordinator itself deletes obsolete records, and the policy is `delete`.
         ("cleanup.policy", Value::Is("compact")),
         ("compression.type", Value::Is("producer")),
         (

@@ -60,8 +60,8 @@ pub(super) const fn long_from(min: i64) -> Kind {
 }
 
 impl Kind {
-    /// Normalizes a value: removes surrounding spaces, turns `TRUE` into `true`, removes spaces and repetitions from a
-    /// list. The error has Kafka's text about valid values.
+    /// Normalizes a value: removes surrounding spaces, turns `TRUE` into `true`, removes spaces and
+    /// repetitions from a list. The error has Kafka's text about valid values.
     pub fn normalize(self, name: &str, value: &str) -> Result<String, ConfigError> {
         self.check(name, value)
             .map_err(|(value, want)| ConfigError::Invalid {

@@ -1,8 +1,10 @@
-//! Configs by Kafka's names: a table of rows for each scope (broker, topic, group), each row with its type, bounds,
-//! defaults, the broker configs that it inherits from, and one sentence of documentation.
+//! Configs by Kafka's names: a table of rows for each scope (broker, topic, group), each row with
+//! its type, bounds, defaults, the broker configs that it inherits from, and one sentence of
+//! documentation.
 //!
-//! There are two profiles of defaults. `kafka` has the defaults of Kafka 4.4, except a few that don't suit a browser
-//! tab. In `lab` timeouts are short, so that people can watch sessions end and leaders change within seconds.
+//! There are two profiles of defaults. `kafka` has the defaults of Kafka 4.4, except a few that
+//! don't suit a browser tab. In `lab` timeouts are short, so that people can watch sessions end and
+//! leaders change within seconds.
 //!
 //! | file | contents |
 //! |---|---|
@@ -135,8 +137,8 @@ fn invalid(name: &str, value: &str, want: Coded) -> Coded {
     .because(want)
 }
 
-/// Each refusal that a broker may give for this one config, in any scope. Kafka's wire carries only the sentence, so a
-/// client finds the code by making the same checks.
+/// Each refusal that a broker may give for this one config, in any scope. Kafka's wire carries only
+/// the sentence, so a client finds the code by making the same checks.
 pub fn refusals_of(name: &str, value: &str) -> Vec<Coded> {
     let mut refusals = vec![
         ConfigError::ReadOnly {

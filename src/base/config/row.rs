@@ -15,8 +15,8 @@ pub struct Row {
     defaults: [Option<&'static str>; 2],
     /// For a broker config: true if it can change while the broker runs.
     pub dynamic: bool,
-    /// For a topic or group config: the broker configs that it inherits from, each with the factor that converts its
-    /// unit. The first one that has a value counts.
+    /// For a topic or group config: the broker configs that it inherits from, each with the factor
+    /// that converts its unit. The first one that has a value counts.
     pub broker: &'static [(&'static str, i64)],
 }
 

@@ -7,20 +7,22 @@ use crate::sorted::SortedMap;
 use crate::time::Duration;
 use crate::types::Compression;
 
-/// The largest batch whatever `max.message.bytes` says, in bytes: several copies of it are in memory at the same time.
+/// The largest batch whatever `max.message.bytes` says, in bytes: several copies of it are in
+/// memory at the same time.
 pub const BATCH_BYTES_MAX: usize = 101 * 1024 * 1024;
 
 /// The values that the broker's code reads, with their types.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TopicConfig {
-    /// True if `flush.messages` or `flush.ms` is below its default: an acknowledgement then waits until the records are
-    /// on the disk.
+    /// True if `flush.messages` or `flush.ms` is below its default: an acknowledgement then waits
+    /// until the records are on the disk.
     pub flush: bool,
     /// True if `cleanup.policy` has `delete`: old segments are deleted.
     pub delete: bool,
     /// True if `cleanup.policy` has `compact`: only the latest record of each key is kept.
     pub compact: bool,
-    /// A log is compacted when this fraction of its bytes, in thousandths, was written since the last compaction.
+    /// A log is compacted when this fraction of its bytes, in thousandths, was written since the
+    /// last compaction.
     pub min_cleanable_dirty_permille: u32,
     /// Records younger than this are not compacted.
     pub min_compaction_lag: Duration,
@@ -50,8 +52,8 @@ pub struct TopicConfig {
     pub unclean_leader_election: bool,
     /// The codec of stored batches. `None` keeps the producer's.
     pub compression: Option<Compression>,
-    /// A partition forgets an idempotent producer that wrote nothing for this time. Topics inherit it from the broker and
-    /// can't override it.
+    /// A partition forgets an idempotent producer that wrote nothing for this time. Topics inherit
+    /// it from the broker and can't override it.
     pub producer_id_expiration: Duration,
 }
 
@@ -67,7 +69,8 @@ impl TopicConfig {
         let max_message_bytes = number("max.message.bytes")
             .unsigned_abs()
             .min(BATCH_BYTES_MAX as u64);
-        // A batch must fit into a segment. Kafka's default of 1 GiB has room for any; the default here is smaller.
+        // A batch must fit into a segment. Kafka's default of 1 GiB has room for any; the default
+        // here is smaller.
         let is_chosen = own.contains_key("segment.bytes") || broker.is_chosen("log.segment.bytes");
         let segment_bytes_min = if is_chosen { 0 } else { max_message_bytes };
         TopicConfig {
@@ -134,7 +137,8 @@ pub(super) fn entry(
         .and_then(|own| row.kind.normalize(row.name, own).ok());
     let mut synonyms = match (row.broker.first(), source, row.default(broker.profile())) {
         (Some((name, _)), ..) => broker.synonyms(name),
-        // If no broker config sets the default, Kafka lists it for a group config, but not for a topic config.
+        // If no broker config sets the default, Kafka lists it for a group config, but not for a
+        // topic config.
         (None, Source::Group, Some(value)) => {
             vec![Synonym {
                 name: row.name.to_owned(),

@@ -1,5 +1,6 @@
-//! The table of topic configs, ordered by name: all of Kafka 4.4's except `internal.segment.bytes`, which is for
-//! Kafka's tests. A config without an effect here is accepted, stored and shown, and its documentation says so.
+//! The table of topic configs, ordered by name: all of Kafka 4.4's except `internal.segment.bytes`,
+//! which is for Kafka's tests. A config without an effect here is accepted, stored and shown, and
+//! its documentation says so.
 
 use super::brokers::{DAY_MS, DECOMPRESSED_MAX, FOREVER};
 use super::kind::{int_from, long_from};
@@ -112,7 +113,8 @@ pub(super) const TOPIC: &[Row] = &[
     Row::new("retention.ms", long_from(-1), "604800000",
         "Segments whose records are all older than this are deleted, in ms; -1 keeps all.")
         .from(&[("log.retention.ms", 1), ("log.retention.minutes", MINUTE), ("log.retention.hours", HOUR)]),
-    // Kafka: 1 GiB, at least 1 MiB. Small segments let people watch how they are rolled and deleted.
+    // Kafka: 1 GiB, at least 1 MiB. Small segments let people watch how they are rolled and
+    // deleted.
     Row::new("segment.bytes", int_from(1024), "8388608",
         "A segment larger than this is closed, in bytes; the default grows with max.message.bytes.")
         .lab("4194304").from(&[("log.segment.bytes", 1)]),

@@ -17,7 +17,8 @@ extern "C" {
     fn read(this: &ScratchFile, position: f64, length: usize) -> Result<Vec<u8>, JsValue>;
 }
 
-/// A journal that is only read. Ids and offsets are doubles, which are exact here. Errors are thrown as strings.
+/// A journal that is only read. Ids and offsets are doubles, which are exact here. Errors are
+/// thrown as strings.
 #[wasm_bindgen]
 #[derive(Default)]
 pub struct JournalExport {

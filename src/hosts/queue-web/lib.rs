@@ -1,5 +1,5 @@
-//! The queue server for JavaScript. Ports, timers and the clock are in `www/sdk/amqp/driver.js`: a call into this
-//! crate takes one input or ends a turn, and a turn gives its outputs to a `Sink`.
+//! The queue server for JavaScript. Ports, timers and the clock are in `www/sdk/amqp/driver.js`: a
+//! call into this crate takes one input or ends a turn, and a turn gives its outputs to a `Sink`.
 
 #![cfg(target_arch = "wasm32")]
 
@@ -55,7 +55,8 @@ impl JournalSharing {
     }
 }
 
-/// A queue server. Each `now` is in ms, by the monotonic clock. Numbers of 64 bits are doubles, which are exact here.
+/// A queue server. Each `now` is in ms, by the monotonic clock. Numbers of 64 bits are doubles,
+/// which are exact here.
 #[wasm_bindgen]
 pub struct QueueServer {
     server: Server,
@@ -65,7 +66,8 @@ pub struct QueueServer {
 
 #[wasm_bindgen]
 impl QueueServer {
-    /// A server that begins to load in its first turn. `hosts` and `ports` are the addresses of brokers.
+    /// A server that begins to load in its first turn. `hosts` and `ports` are the addresses of
+    /// brokers.
     #[wasm_bindgen(constructor)]
     pub fn new(
         now: f64,
@@ -115,7 +117,8 @@ impl QueueServer {
             .collect()
     }
 
-    /// Takes RabbitMQ's release series, such as `3.13`, and the limits of a `rabbitmq.conf`. Call it before the first turn.
+    /// Takes RabbitMQ's release series, such as `3.13`, and the limits of a `rabbitmq.conf`. Call
+    /// it before the first turn.
     #[wasm_bindgen(js_name = setLimits)]
     pub fn set_limits(
         &mut self,
@@ -181,7 +184,8 @@ impl QueueServer {
         self.take(now, Input::Kafka(ClientInput::Closed(ConnId(conn as u64))));
     }
 
-    /// Takes a reading of the wall clock, between two of the monotonic clock. Call it before the inputs of each turn.
+    /// Takes a reading of the wall clock, between two of the monotonic clock. Call it before the
+    /// inputs of each turn.
     #[wasm_bindgen(js_name = setDate)]
     pub fn set_date(&mut self, before: f64, date: f64, after: f64) {
         let skew = self
@@ -196,7 +200,8 @@ impl QueueServer {
         self.take(now, Input::Kafka(ClientInput::Tick));
     }
 
-    /// A client has connected. `name` is the connection's in the management API. For `protocol`, see `Peer::speaking`.
+    /// A client has connected. `name` is the connection's in the management API. For `protocol`,
+    /// see `Peer::speaking`.
     pub fn accepted(
         &mut self,
         now: f64,
@@ -314,7 +319,8 @@ impl QueueServer {
         Some(warning.clone())
     }
 
-    /// Acts on all inputs since the last turn. Returns the time of the next `tick`, if one is needed.
+    /// Acts on all inputs since the last turn. Returns the time of the next `tick`, if one is
+    /// needed.
     pub fn turn(&mut self, now: f64) -> Option<f64> {
         self.server.turn(instant(now));
         // First, so that a test knows of a hit when its client does.
@@ -326,7 +332,8 @@ impl QueueServer {
                 hit.exchange.as_deref(),
             );
         }
-        // A message between threads costs as much as a copy of many kB, so a socket gets one for each turn.
+        // A message between threads costs as much as a copy of many kB, so a socket gets one for
+        // each turn.
         let mut sends = SortedMap::<SocketId, Vec<Bytes>>::new();
         let mut closes = Vec::new();
         let mut states = Vec::new();

@@ -1,4 +1,5 @@
-//! The server's rules for policies and routing keys, with which a migration predicts what its target will do.
+//! The server's rules for policies and routing keys, with which a migration predicts what its
+//! target will do.
 
 use wasm_bindgen::prelude::*;
 

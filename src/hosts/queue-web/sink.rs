@@ -4,8 +4,8 @@ use wasm_bindgen::prelude::*;
 
 #[wasm_bindgen]
 extern "C" {
-    /// Takes the outputs of a turn. Its methods must not call the server. Bytes are a view of the wasm's memory, which
-    /// is valid only during the call.
+    /// Takes the outputs of a turn. Its methods must not call the server. Bytes are a view of the
+    /// wasm's memory, which is valid only during the call.
     #[wasm_bindgen(typescript_type = "object")]
     pub type Sink;
 

@@ -1,5 +1,6 @@
-//! `tabmq_sasl::client::Login` for JavaScript. `www/sdk/sasl/login.js` moves its bytes. It is a crate of its own because
-//! both the Kafka clients and the queue server log in, and each has its own wasm file.
+//! `tabmq_sasl::client::Login` for JavaScript. `www/sdk/sasl/login.js` moves its bytes. It is a
+//! crate of its own because both the Kafka clients and the queue server log in, and each has its
+//! own wasm file.
 
 #![cfg(target_arch = "wasm32")]
 
@@ -36,8 +37,9 @@ pub struct SaslLoginEvent {
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 impl SaslLoginHost {
-    /// `mechanism` is Kafka's name of one; any other name only asks for the broker's mechanisms. SCRAM uses neither
-    /// `password` nor `authorization_id`. `seed` has 32 new bytes from a cryptographic random source.
+    /// `mechanism` is Kafka's name of one; any other name only asks for the broker's mechanisms.
+    /// SCRAM uses neither `password` nor `authorization_id`. `seed` has 32 new bytes from a
+    /// cryptographic random source.
     #[wasm_bindgen(constructor)]
     pub fn new(
         mechanism: &str,

@@ -1,4 +1,5 @@
-//! Reads what JavaScript passes. The SDK has already checked what a person wrote, so an error here is a bug between the two.
+//! Reads what JavaScript passes. The SDK has already checked what a person wrote, so an error here
+//! is a bug between the two.
 //!
 //! This could be serde's work, but its code for these types is a tenth of the wasm.
 

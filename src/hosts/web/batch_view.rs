@@ -16,9 +16,10 @@ use super::packed;
 /// The most bytes of records that one call decodes before it begins another batch.
 const DECODED_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Decodes the batches in a fetch response's bytes, each to `{ at, size, …header, bytes, numbers }`; for the last two see
-/// `packed`. A batch that can't be decoded has an `error` instead of records. An incomplete last batch is left out.
-/// Compressed batches after `DECODED_BYTES_MAX` have neither: pass each of them alone.
+/// Decodes the batches in a fetch response's bytes, each to
+/// `{ at, size, …header, bytes, numbers }`; for the last two see `packed`. A batch that can't be
+/// decoded has an `error` instead of records. An incomplete last batch is left out. Compressed
+/// batches after `DECODED_BYTES_MAX` have neither: pass each of them alone.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = decodeBatches, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = decodeBatches))]
 pub fn decode_batches(bytes: &Uint8Array) -> Array {
@@ -46,9 +47,9 @@ pub fn decode_batches(bytes: &Uint8Array) -> Array {
     found
 }
 
-/// Decodes one whole batch to `{ …header, body, fieldEnds }`. `body`: the decompressed bytes of the records.
-/// `fieldEnds`: for each record the positions in `body` where its fields end, in the order of the format. Throws the
-/// reason if the batch can't be decoded.
+/// Decodes one whole batch to `{ …header, body, fieldEnds }`. `body`: the decompressed bytes of the
+/// records. `fieldEnds`: for each record the positions in `body` where its fields end, in the order
+/// of the format. Throws the reason if the batch can't be decoded.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = inspectBatch, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = inspectBatch))]
 pub fn inspect_batch(bytes: &Uint8Array) -> Result<JsValue, JsValue> {

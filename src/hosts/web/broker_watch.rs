@@ -26,7 +26,8 @@ impl BrokerWatchHost {
         self.0.is_watching()
     }
 
-    /// Takes bytes of the broker. Returns `[host, port]` for each broker if they complete a list of brokers.
+    /// Takes bytes of the broker. Returns `[host, port]` for each broker if they complete a list of
+    /// brokers.
     #[wasm_bindgen(unchecked_return_type = "[string, number][] | undefined")]
     pub fn received(&mut self, bytes: &[u8]) -> Option<Array> {
         let brokers = self.0.received(bytes)?;

@@ -1,5 +1,6 @@
-//! The clients' engine, and the producer for JavaScript. The engine connects the clients of `tabmq_client`, which do no I/O, with
-//! MessagePorts, and turns each call into a promise. The public API is in `www/sdk/kafka/kafka.js`, which calls this module.
+//! The clients' engine, and the producer for JavaScript. The engine connects the clients of
+//! `tabmq_client`, which do no I/O, with MessagePorts, and turns each call into a promise. The
+//! public API is in `www/sdk/kafka/kafka.js`, which calls this module.
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::VecDeque;
@@ -46,8 +47,8 @@ pub(super) enum Told<C: Client> {
     Answers(Vec<(CallId, Result<C::Reply, ClientError>)>),
 }
 
-/// The functions of a client's owner. JavaScript's garbage collector can't see a cycle that passes through wasm, so the
-/// owner stays in memory until these are dropped.
+/// The functions of a client's owner. JavaScript's garbage collector can't see a cycle that passes
+/// through wasm, so the owner stays in memory until these are dropped.
 struct Owner<C: Client> {
     /// `connect(host, port)` returns a MessagePort that carries Kafka's protocol.
     connect: Function,
@@ -60,9 +61,11 @@ pub(super) struct Engine<C: Client> {
     /// `None` after `end`.
     owner: RefCell<Option<Rc<Owner<C>>>>,
     ports: RefCell<SortedMap<ConnId, Port>>,
-    /// Oldest first. Not a `SortedMap`: there may be thousands of calls, and the oldest are removed first.
+    /// Oldest first. Not a `SortedMap`: there may be thousands of calls, and the oldest are removed
+    /// first.
     callers: RefCell<VecDeque<(CallId, Caller<C>)>>,
-    /// The number of the next awaited call. These numbers count down; those of `take` count up from 1.
+    /// The number of the next awaited call. These numbers count down; those of `take` count up
+    /// from 1.
     next_call: Cell<u64>,
     timer: Rc<Timer>,
     /// The time of the last `tell_often`.
@@ -146,8 +149,8 @@ impl<C: Client + 'static> Engine<C> {
         }
     }
 
-    /// Makes a call. The promise resolves with what `shape` makes of the result. Each `async` method would add its own
-    /// copy of this code to the wasm.
+    /// Makes a call. The promise resolves with what `shape` makes of the result. Each `async`
+    /// method would add its own copy of this code to the wasm.
     pub(super) fn promise(
         self: &Rc<Self>,
         call: C::Call,
@@ -183,7 +186,8 @@ impl<C: Client + 'static> Engine<C> {
         self.turn();
     }
 
-    /// As `tell_machine`, for a call that is made for each record: further calls in the same millisecond share a turn.
+    /// As `tell_machine`, for a call that is made for each record: further calls in the same
+    /// millisecond share a turn.
     pub(super) fn tell_often(&self, call: C::Call) {
         let now = clock::now();
         self.machine
@@ -196,7 +200,8 @@ impl<C: Client + 'static> Engine<C> {
         }
     }
 
-    /// The client or its cluster was closed. Every pending and every later call fails with this reason.
+    /// The client or its cluster was closed. Every pending and every later call fails with this
+    /// reason.
     pub(super) fn end(&self, reason: &str) {
         if self.ended.borrow_mut().replace(reason.to_owned()).is_some() {
             return;
@@ -286,8 +291,8 @@ impl<C: Client + 'static> Engine<C> {
             match event.data().dyn_into::<ArrayBuffer>() {
                 Ok(buffer) => {
                     let bytes = Bytes::from(Uint8Array::new(&buffer).to_vec());
-                    // Reported before the next request leaves: the broker serves that only if there is room in its send
-                    // buffer.
+                    // Reported before the next request leaves: the broker serves that only if there
+                    // is room in its send buffer.
                     if let Some(port) = engine.ports.borrow().get(&conn) {
                         port.took(bytes.len());
                     }
@@ -339,10 +344,11 @@ struct ToldDelay {
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 impl ProducerHost {
-    /// Opens no connection yet. `answered(numbers, names, failures)` gets the results of sends; several results may
-    /// come in one call. `numbers` has for each send its number and the number of partitions, and for each partition:
-    /// index of the topic in `names`, partition, first offset, log append time, log start offset (NaN if there is none).
-    /// If the number of partitions is -1, the send has failed, and the next item of `failures` is the reason. Its
+    /// Opens no connection yet. `answered(numbers, names, failures)` gets the results of sends;
+    /// several results may come in one call. `numbers` has for each send its number and the number
+    /// of partitions, and for each partition: index of the topic in `names`, partition, first
+    /// offset, log append time, log start offset (NaN if there is none). If the number of
+    /// partitions is -1, the send has failed, and the next item of `failures` is the reason. Its
     /// `outcomes` has a `RecordOutcome` for each record, unless the send was refused as a whole.
     #[wasm_bindgen(constructor)]
     pub fn new(
@@ -392,7 +398,8 @@ impl ProducerHost {
         Ok(ProducerHost { engine })
     }
 
-    /// Makes the sends in `bytes` and `numbers`, whose format is in `packed`, to the topics `names`.
+    /// Makes the sends in `bytes` and `numbers`, whose format is in `packed`, to the topics
+    /// `names`.
     pub fn send(
         &self,
         bytes: &Uint8Array,
@@ -472,8 +479,8 @@ impl ProducerHost {
         self.engine.done(ProducerCall::Begin)
     }
 
-    /// Commits a group's offsets with the open transaction. `member`: `[id, generation]`, or null. `offsets`: a list
-    /// of `[topic, partition, offset]`.
+    /// Commits a group's offsets with the open transaction. `member`: `[id, generation]`, or null.
+    /// `offsets`: a list of `[topic, partition, offset]`.
     #[wasm_bindgen(js_name = sendOffsets)]
     pub fn send_offsets(
         &self,
@@ -495,8 +502,9 @@ impl ProducerHost {
         self.engine.done(ProducerCall::End { commit })
     }
 
-    /// The batch that has waited longest for its acknowledgement: `{ topic, partition, ms, error }`. `error`: Kafka's
-    /// name of the last attempt's error. Undefined if no batch is waiting.
+    /// The batch that has waited longest for its acknowledgement:
+    /// `{ topic, partition, ms, error }`. `error`: Kafka's name of the last attempt's error.
+    /// Undefined if no batch is waiting.
     pub fn delay(&self) -> Result<JsValue, JsValue> {
         let delay = self.engine.machine.borrow().delay(clock::now());
         let told = delay.map(|delay| ToldDelay {

@@ -48,8 +48,9 @@ pub fn date(at: Instant) -> Instant {
     SKEW.get().date(at)
 }
 
-/// Replaces `Date.now` by a function that a test's fake clock doesn't deceive (`www/sdk/clocks/`). It returns no number
-/// while the real date is unknown. A broker's own thread has none: whoever replaces `Date` there means the whole cluster.
+/// Replaces `Date.now` by a function that a test's fake clock doesn't deceive (`www/sdk/clocks/`).
+/// It returns no number while the real date is unknown. A broker's own thread has none: whoever
+/// replaces `Date` there means the whole cluster.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = useWallClock, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = useWallClock))]
 pub fn use_wall_clock(read: Function) {

@@ -1,4 +1,5 @@
-//! The consumer for JavaScript. The public API is in `www/sdk/kafka/consumer`, which calls this module.
+//! The consumer for JavaScript. The public API is in `www/sdk/kafka/consumer`, which calls this
+//! module.
 
 use std::rc::Rc;
 
@@ -148,7 +149,8 @@ impl ConsumerHost {
         offsets.collect()
     }
 
-    /// The assignments made by a custom assignor: `[[member, bytes], ...]`, for `generation` of the `assign` event.
+    /// The assignments made by a custom assignor: `[[member, bytes], ...]`, for `generation` of the
+    /// `assign` event.
     pub fn assign(&self, generation: i32, assignments: &JsValue) -> Result<(), JsValue> {
         let assignments = FromJs::from_js(assignments)?;
         self.engine.tell_machine(ConsumerCall::Assign {
@@ -200,7 +202,8 @@ impl ConsumerHost {
         });
     }
 
-    /// Pauses or resumes `topics`: `[[topic, partitions], ...]`. An empty list of partitions means all.
+    /// Pauses or resumes `topics`: `[[topic, partitions], ...]`. An empty list of partitions means
+    /// all.
     #[wasm_bindgen(js_name = setPaused)]
     pub fn set_paused(&self, topics: &JsValue, paused: bool) -> Result<(), JsValue> {
         let topics = FromJs::from_js(topics)?;
@@ -234,7 +237,8 @@ impl ConsumerHost {
     }
 }
 
-/// The assignor with this name, or a custom one if there is metadata. `None` if the name is unknown.
+/// The assignor with this name, or a custom one if there is metadata. `None` if the name is
+/// unknown.
 fn strategy((name, metadata): (String, Option<Bytes>)) -> Option<Strategy> {
     match metadata {
         Some(metadata) => Some(Strategy::Host { name, metadata }),

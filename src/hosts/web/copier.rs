@@ -1,4 +1,5 @@
-//! The client that reads and writes whole batches, for JavaScript. `topic_files.rs` and `record_copy.rs` add methods.
+//! The client that reads and writes whole batches, for JavaScript. `topic_files.rs` and
+//! `record_copy.rs` add methods.
 
 use std::rc::Rc;
 
@@ -43,8 +44,9 @@ impl CopierHost {
         self.engine.end(reason);
     }
 
-    /// Makes one fetch from `offset` on, or from the log start without one. Resolves with `{ bytes, offset, logStart,
-    /// highWatermark }`. `bytes`: the batches as stored; the last one may be incomplete.
+    /// Makes one fetch from `offset` on, or from the log start without one. Resolves with
+    /// `{ bytes, offset, logStart, highWatermark }`. `bytes`: the batches as stored; the last one
+    /// may be incomplete.
     pub fn read(
         &self,
         topic: &str,
@@ -100,8 +102,8 @@ impl CopierHost {
         )
     }
 
-    /// Appends the batches of a .log file with acks=all, without those that begin at the offsets `left_out`. Resolves with true
-    /// if each batch got its old offset.
+    /// Appends the batches of a .log file with acks=all, without those that begin at the offsets
+    /// `left_out`. Resolves with true if each batch got its old offset.
     pub fn append(
         &self,
         topic: &str,
@@ -139,8 +141,8 @@ impl CopierHost {
         }))
     }
 
-    /// Gets the producer id of the transactional id, and resolves with `[id, epoch]`. Without a timeout, batches are written
-    /// at their base offsets and not in transactions: see `Writes`.
+    /// Gets the producer id of the transactional id, and resolves with `[id, epoch]`. Without a
+    /// timeout, batches are written at their base offsets and not in transactions: see `Writes`.
     pub fn init(&self, transaction_timeout_ms: Option<u32>) -> Promise {
         let writes = transaction_timeout_ms
             .map(ms)
@@ -153,7 +155,8 @@ impl CopierHost {
         })
     }
 
-    /// Commits the transaction of the appends so far, together with a group's offsets in some partitions.
+    /// Commits the transaction of the appends so far, together with a group's offsets in some
+    /// partitions.
     pub fn commit(
         &self,
         group: String,

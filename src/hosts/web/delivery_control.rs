@@ -1,4 +1,5 @@
-//! `DeliveryControl` for JavaScript. These are functions, because `tabmq::` exports each method of `ConsumerHost` for good.
+//! `DeliveryControl` for JavaScript. These are functions, because `tabmq::` exports each method of
+//! `ConsumerHost` for good.
 
 use std::rc::Rc;
 
@@ -77,7 +78,8 @@ pub fn suspend_consumer(host: &ConsumerHost, is_suspended: bool) {
     host.engine.turn();
 }
 
-/// What is to be logged: `[{ kind, topic, partition, offset, to, error }, ...]`, each with the fields that it has.
+/// What is to be logged: `[{ kind, topic, partition, offset, to, error }, ...]`, each with the
+/// fields that it has.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = takeNotices, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = takeNotices))]
 pub fn take_notices(host: &ConsumerHost) -> Array {

@@ -1,4 +1,5 @@
-//! Frames that JavaScript passes on without reading them: those of the frame log, and those with which `reset` removes quotas.
+//! Frames that JavaScript passes on without reading them: those of the frame log, and those with
+//! which `reset` removes quotas.
 
 use bytes::{Buf, Bytes};
 use js_sys::{Array, Error};
@@ -13,7 +14,8 @@ const QUOTAS_VERSION: i16 = 1;
 /// Brokers serve this client during a reset.
 const RESET_CLIENT_ID: &str = "tabmq-reset";
 
-/// `[correlation id, description]` from the first 12 bytes of a request's frame. The description is in kafkajs's words.
+/// `[correlation id, description]` from the first 12 bytes of a request's frame. The description is
+/// in kafkajs's words.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = requestHead, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = requestHead))]
 pub fn request_head(head: &[u8]) -> Option<Array> {
@@ -44,7 +46,8 @@ pub fn quotas_request() -> Result<Vec<u8>, Error> {
     frame(DescribeClientQuotasRequest::default().into())
 }
 
-/// A request that removes the quotas in the response to `quotasRequest`. Undefined if there are none.
+/// A request that removes the quotas in the response to `quotasRequest`. Undefined if there are
+/// none.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = quotasRemoval, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = quotasRemoval))]
 pub fn quotas_removal(response: Vec<u8>) -> Result<Option<Vec<u8>>, Error> {

@@ -1,4 +1,5 @@
-//! What the package needs of `files::journal`. Offsets and ids are doubles, which are exact up to 2^53.
+//! What the package needs of `files::journal`. Offsets and ids are doubles, which are exact up to
+//! 2^53.
 
 use bytes::Bytes;
 use js_sys::{Array, Object, Uint8Array};
@@ -96,7 +97,8 @@ impl JournalIndex {
         self.0.gaps as f64
     }
 
-    /// `{ lastId, isUnused, isNewer, hasHoles, hasOnlyDefaults, jobsWithFiles, markers: [{ name, isValid }] }`.
+    /// `{ lastId, isUnused, isNewer, hasHoles, hasOnlyDefaults, jobsWithFiles, markers: [{ name,
+    /// isValid }] }`.
     pub fn status(&self) -> JsValue {
         let marker = |(name, is_valid): (&String, &bool)| {
             object(&[("name", name.into()), ("isValid", (*is_valid).into())])
@@ -162,7 +164,8 @@ impl JournalIndex {
         )
     }
 
-    /// `{ missing, extra }`: the number of the source's keys that have not its value here, and the keys that it lacks.
+    /// `{ missing, extra }`: the number of the source's keys that have not its value here, and the
+    /// keys that it lacks.
     pub fn difference(&self, source: &JournalIndex) -> JsValue {
         let difference = self.0.difference(&source.0);
         let extra = Array::from_iter(difference.extra.iter().map(|key| bytes(key)));
@@ -269,7 +272,8 @@ impl TopicNegotiation {
         ])
     }
 
-    /// The cluster has accepted the attempt. Returns the journal's warnings if that was the last one.
+    /// The cluster has accepted the attempt. Returns the journal's warnings if that was the last
+    /// one.
     pub fn accepted(&mut self) -> Option<Vec<String>> {
         self.0
             .accepted()

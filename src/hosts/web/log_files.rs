@@ -1,4 +1,5 @@
-//! What an import, a snapshot and a restore need to know about .log files. The files stay in JavaScript's memory.
+//! What an import, a snapshot and a restore need to know about .log files. The files stay in
+//! JavaScript's memory.
 
 use std::ops::Range;
 
@@ -39,14 +40,16 @@ fn numbers(fields: &[(&str, f64)]) -> Object {
     object
 }
 
-/// Cuts an unchecked file between batches, into parts that are quick to check. Returns the end of each part.
+/// Cuts an unchecked file between batches, into parts that are quick to check. Returns the end of
+/// each part.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = logPartEnds, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = logPartEnds))]
 pub fn log_part_ends(log: Uint8Array) -> Vec<usize> {
     part_ends(&HostFile(log))
 }
 
-/// The next steps in the import of a checked file, from the position `at` on: `{ from, to, producer?, commits? }`.
+/// The next steps in the import of a checked file, from the position `at` on:
+/// `{ from, to, producer?, commits? }`.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = importSteps, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = importSteps))]
 pub fn next_import_steps(log: Uint8Array, at: usize) -> Array {
@@ -67,8 +70,8 @@ pub fn next_import_steps(log: Uint8Array, at: usize) -> Array {
     steps.collect()
 }
 
-/// Returns `{ end, firstEnd, bytes, newest }` for the checked .log files of a partition, which are in order. Throws
-/// `{ file, at, coded }` if a segment is missing.
+/// Returns `{ end, firstEnd, bytes, newest }` for the checked .log files of a partition, which are
+/// in order. Throws `{ file, at, coded }` if a segment is missing.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = logExtent, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = logExtent))]
 pub fn log_extent(
@@ -119,7 +122,8 @@ pub struct Renumbering(tabmq_files::Renumbering<HostFile>);
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 impl Renumbering {
-    /// `logs` are the checked files in order. `left_out` has the first offsets of the batches that are not imported.
+    /// `logs` are the checked files in order. `left_out` has the first offsets of the batches that
+    /// are not imported.
     #[wasm_bindgen(constructor)]
     pub fn new(logs: Vec<Uint8Array>, left_out: Vec<f64>) -> Renumbering {
         let left_out = left_out
@@ -139,7 +143,8 @@ impl Renumbering {
     }
 }
 
-/// The positions of queues in some batches of the journal, in order: `{ queue, partition, topicId?, offset? }`.
+/// The positions of queues in some batches of the journal, in order:
+/// `{ queue, partition, topicId?, offset? }`.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = queuePositions, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = queuePositions))]
 pub fn queue_positions(batches: Vec<u8>) -> Array {

@@ -1,16 +1,18 @@
-//! Passes records between wasm and JavaScript: all bytes in one array and all numbers in another, because each call
-//! between the two costs as much as a small record. `www/sdk/kafka/common/packed.js` is the other side.
+//! Passes records between wasm and JavaScript: all bytes in one array and all numbers in another,
+//! because each call between the two costs as much as a small record.
+//! `www/sdk/kafka/common/packed.js` is the other side.
 //!
-//! A producer's numbers begin with 1 if more calls wait outside the wasm or else 0, the count of cancelled calls, and the
-//! number of each. Its new calls follow.
+//! A producer's numbers begin with 1 if more calls wait outside the wasm or else 0, the count of
+//! cancelled calls, and the number of each. Its new calls follow.
 //!
-//! Numbers of a producer's call: number of the call, acks, codec (as in a batch), timeout in ms, ms since the program made
-//! the call, number of topics. For each topic: its index in the list of names, the number of records, and the numbers of
-//! these records.
+//! Numbers of a producer's call: number of the call, acks, codec (as in a batch), timeout in ms, ms
+//! since the program made the call, number of topics. For each topic: its index in the list of
+//! names, the number of records, and the numbers of these records.
 //!
-//! Numbers of a record: offset (consumer) or partition (producer), timestamp, length of the key, length of the value,
-//! number of headers, and for each header the lengths of name and value. The length of null is -1. A partition or
-//! timestamp that the producer should choose is NaN. Bytes of a record: key, value, and each header's name and value.
+//! Numbers of a record: offset (consumer) or partition (producer), timestamp, length of the key,
+//! length of the value, number of headers, and for each header the lengths of name and value. The
+//! length of null is -1. A partition or timestamp that the producer should choose is NaN. Bytes of
+//! a record: key, value, and each header's name and value.
 
 use bytes::Bytes;
 use js_sys::{Float64Array, Uint8Array};
@@ -44,7 +46,8 @@ pub struct Call {
 }
 
 impl Calls {
-    /// `bytes` and `numbers`: as packed by `packed.js`. `names`: the topics, to which the numbers refer by index.
+    /// `bytes` and `numbers`: as packed by `packed.js`. `names`: the topics, to which the numbers
+    /// refer by index.
     pub fn new(bytes: &Uint8Array, numbers: &Float64Array, names: Vec<TopicName>) -> Calls {
         let mut numbers = numbers.to_vec().into_iter();
         let has_backlog = numbers.next() == Some(1.0);

@@ -1,4 +1,5 @@
-//! Packs and compares committed records for `www/sdk/remote/copier/`, so that they never become JavaScript objects.
+//! Packs and compares committed records for `www/sdk/remote/copier/`, so that they never become
+//! JavaScript objects.
 
 use std::ops::Range;
 use std::rc::Rc;
@@ -23,9 +24,10 @@ use super::copier::{CopierHost, offsets_of};
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 impl CopierHost {
-    /// Fetches once, and packs the committed records from `start.source` up to `end` for the offsets from `start.target`
-    /// on. `given`: `{ topic, partition, start, end, batchBytesMax, codec }`. Resolves with `{ bytes, ends, from, next }`,
-    /// where `from` is the offset at which the fetch began. See `Chunk`.
+    /// Fetches once, and packs the committed records from `start.source` up to `end` for the
+    /// offsets from `start.target` on. `given`: `{ topic, partition, start, end, batchBytesMax,
+    /// codec }`. Resolves with `{ bytes, ends, from, next
+    /// }`, where `from` is the offset at which the fetch began. See `Chunk`.
     #[wasm_bindgen(js_name = readChunk)]
     pub fn read_chunk(&self, given: &JsValue) -> Result<Promise, JsValue> {
         let (start, end) = (
@@ -61,10 +63,12 @@ impl CopierHost {
         }))
     }
 
-    /// Compares a partition with its copy in `target`. `given`: `{ topic, partition, start, end, findsEnd, translate,
-    /// sourceCompacts, removableBefore, keepsTimestamps }`. `on_progress` gets the number of equal records so far. Resolves
-    /// with `{ records, gone, matched, translated, difference, lost }`. A difference lacks `source` or `target` if that side
-    /// lacks the record. `lost` is the first offset that damage has destroyed in the source.
+    /// Compares a partition with its copy in `target`. `given`: `{ topic, partition, start, end,
+    /// findsEnd, translate, sourceCompacts, removableBefore, keepsTimestamps }`. `on_progress` gets
+    /// the number of equal records so far. Resolves with `{ records, gone, matched, translated,
+    /// difference, lost
+    /// }`. A difference lacks `source` or `target` if that side lacks the record. `lost` is the
+    /// first offset that damage has destroyed in the source.
     pub fn compare(
         &self,
         target: &CopierHost,

@@ -70,8 +70,9 @@ impl ShareConsumerHost {
         self.engine.done(ShareCall::Start)
     }
 
-    /// The next records, in batches with the fields `firstDelivery` and `deliveryCount` besides a consumer's. Empty if none
-    /// has come within `wait_ms`. `reserve`: the most records that a fetch acquires for this poll and later ones.
+    /// The next records, in batches with the fields `firstDelivery` and `deliveryCount` besides a
+    /// consumer's. Empty if none has come within `wait_ms`. `reserve`: the most records that a
+    /// fetch acquires for this poll and later ones.
     #[wasm_bindgen(unchecked_return_type = "Promise<any[]>")]
     pub fn poll(&self, records_max: usize, reserve: i32, wait_ms: u32) -> Promise {
         self.engine.machine.borrow_mut().reserve(reserve);
@@ -141,7 +142,8 @@ impl ShareConsumerHost {
         self.engine.tell_often(last);
     }
 
-    /// As `finish`, but resolves when the broker has stored it. `outcome` 4 extends the record's lock.
+    /// As `finish`, but resolves when the broker has stored it. `outcome` 4 extends the record's
+    /// lock.
     pub fn acknowledge(&self, delivery: f64, outcome: u8) -> Promise {
         let outcome = outcome_of(outcome);
         self.engine.done(ShareCall::Acknowledge {

@@ -43,8 +43,8 @@ impl Timer {
         })
     }
 
-    /// If the deadline moves back, the old timeout stays, and its tick leads to the next one: cheaper than a new timeout in
-    /// each turn.
+    /// If the deadline moves back, the old timeout stays, and its tick leads to the next one:
+    /// cheaper than a new timeout in each turn.
     pub fn schedule(self: &Rc<Self>, deadline: Option<Instant>) {
         let mut pending = self.pending.borrow_mut();
         let early = |(at, _): &(Instant, Timeout)| deadline.is_none_or(|deadline| *at <= deadline);

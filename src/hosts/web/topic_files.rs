@@ -1,6 +1,6 @@
-//! Exports and imports topics in the page, in Kafka's file formats (`files`), through `client::BatchClient`.
-//! `www/sdk/files/` calls this module and stores the files; this module holds at most one response or one file in
-//! memory.
+//! Exports and imports topics in the page, in Kafka's file formats (`files`), through
+//! `client::BatchClient`. `www/sdk/files/` calls this module and stores the files; this module
+//! holds at most one response or one file in memory.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -42,8 +42,9 @@ impl CopierHost {
 
 /// The export of one partition, from its log start to the high watermark after the first read.
 ///
-/// If a read lacks offsets, compaction may have dropped their records for later ones. Those are committed below the high
-/// watermark after that read, which therefore becomes the end. So the export has a value for each key that is live at its end.
+/// If a read lacks offsets, compaction may have dropped their records for later ones. Those are
+/// committed below the high watermark after that read, which therefore becomes the end. So the
+/// export has a value for each key that is live at its end.
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 pub struct PartitionExport {
@@ -119,7 +120,8 @@ impl PartitionExport {
 }
 
 impl PartitionExport {
-    /// A new leader's fetch responses can have a high watermark below acknowledged records, but ListOffsets can't (KIP-207).
+    /// A new leader's fetch responses can have a high watermark below acknowledged records, but
+    /// ListOffsets can't (KIP-207).
     async fn high_watermark(&self) -> Result<Offset, JsValue> {
         let (topic, partition) = (self.topic.clone(), self.partition);
         let call = BatchCall::ListOffset {
@@ -133,7 +135,8 @@ impl PartitionExport {
         }
     }
 
-    /// Notes the offsets from `next` to `end` that have no record. A gap moves the end beyond this read.
+    /// Notes the offsets from `next` to `end` that have no record. A gap moves the end beyond this
+    /// read.
     fn note_gaps(&self, fetched: &Bytes, mut next: Offset, end: Option<Offset>) {
         self.had_gap.set(false);
         for (header, _) in batches(fetched).map_while(Result::ok) {
@@ -207,7 +210,8 @@ impl FilesReader {
         }
     }
 
-    /// Reads one file, or the part of a .log file that begins at `from`. Throws `{ file, at, message }`.
+    /// Reads one file, or the part of a .log file that begins at `from`. Throws
+    /// `{ file, at, message }`.
     pub fn read(&self, path: &str, bytes: &Uint8Array, from: usize) -> Result<(), JsValue> {
         let bytes = Bytes::from(bytes.to_vec());
         self.reader
@@ -216,7 +220,8 @@ impl FilesReader {
             .map_err(|error| file_error(&error))
     }
 
-    /// Returns `{ topic, batchBytesMax, partitions: [{ logs, start, records, leftOut }] }`. Throws `{ file, at, message }`.
+    /// Returns `{ topic, batchBytesMax, partitions: [{ logs, start, records, leftOut }]
+    /// }`. Throws `{ file, at, message }`.
     pub fn finish(&self) -> Result<JsValue, JsValue> {
         let facts = self
             .reader

@@ -1,7 +1,8 @@
 //! The links between brokers: one MessagePort per pair of brokers carries all their connections.
 //!
 //! A message is `[tag, ArrayBuffer]`, with one whole Kafka frame. The tag is twice the number of
-//! the lane, plus one if the frame is a response. A boolean says whether its sender is idle (`host::sleep`).
+//! the lane, plus one if the frame is a response. A boolean says whether its sender is idle
+//! (`host::sleep`).
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -44,8 +45,9 @@ pub struct PeerLink {
 }
 
 impl PeerLink {
-    /// Opens a link on a port. Each frame that arrives goes to `receive(lane, answer, frame)`. `answer`: true for a
-    /// response. `idle_changed` is called when the peer says whether it is idle.
+    /// Opens a link on a port. Each frame that arrives goes to `receive(lane, answer, frame)`.
+    /// `answer`: true for a response. `idle_changed` is called when the peer says whether it is
+    /// idle.
     pub fn open(
         port: MessagePort,
         receive: impl Fn(Lane, bool, Bytes) + 'static,
@@ -117,7 +119,8 @@ impl PeerLink {
         timer::after(faults.delay_ms, move || link.flush_delayed());
     }
 
-    /// Sends the oldest delayed frame. Each frame has its own timer, so sending one per call keeps the order.
+    /// Sends the oldest delayed frame. Each frame has its own timer, so sending one per call keeps
+    /// the order.
     fn flush_delayed(&self) {
         let first = self.delayed.borrow_mut().pop_front();
         if let Some(message) = first {

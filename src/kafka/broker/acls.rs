@@ -1,4 +1,5 @@
-//! DescribeAcls, CreateAcls and DeleteAcls 1-3, which are refused as by a Kafka broker without an authorizer.
+//! DescribeAcls, CreateAcls and DeleteAcls 1-3, which are refused as by a Kafka broker without an
+//! authorizer.
 
 use tabmq_protocol::acl::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest};
 use tabmq_protocol::any::enveloped;

@@ -1,5 +1,6 @@
-//! AddPartitionsToTxn at the transaction coordinator. A producer begins its next transaction while the markers of the last one
-//! are written, and no partition can be added until then. A leader's request waits for that here, so the leader need not poll.
+//! AddPartitionsToTxn at the transaction coordinator. A producer begins its next transaction while
+//! the markers of the last one are written, and no partition can be added until then. A leader's
+//! request waits for that here, so the leader need not poll.
 
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::TopicPartition;

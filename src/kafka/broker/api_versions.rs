@@ -1,7 +1,7 @@
 //! ApiVersions 0-5: the APIs that this broker serves, and the features in force (KIP-584).
 //!
-//! The response's header is always v0. A request in a version that the broker does not serve gets a response in v0,
-//! with error 35 and the range of ApiVersions alone (KIP-511).
+//! The response's header is always v0. A request in a version that the broker does not serve gets a
+//! response in v0, with error 35 and the range of ApiVersions alone (KIP-511).
 
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::sorted::SortedMap;
@@ -79,7 +79,8 @@ pub fn unsupported() -> ApiVersionsResponse {
     ApiVersionsRequest::default().refuse(0, ErrorCode::UnsupportedVersion, "")
 }
 
-/// The error if the request is malformed, or if the client meant another broker or another cluster (KIP-1242).
+/// The error if the request is malformed, or if the client meant another broker or another cluster
+/// (KIP-1242).
 fn error_of(
     request: &ApiVersionsRequest,
     version: i16,
@@ -96,8 +97,8 @@ fn error_of(
     }
 }
 
-/// False if the client's software name or version has characters other than letters, digits, and `-` and `.` between them
-/// (KIP-511). Requests before version 3 have neither and are valid.
+/// False if the client's software name or version has characters other than letters, digits, and
+/// `-` and `.` between them (KIP-511). Requests before version 3 have neither and are valid.
 fn names_software(request: &ApiVersionsRequest, version: i16) -> bool {
     let edge = |byte: u8| byte.is_ascii_alphanumeric();
     let valid = |text: &str| {

@@ -1,17 +1,18 @@
 //! A broker's connections: they turn bytes into requests, and send the responses.
 //!
-//! A client's bytes may arrive in pieces of any size; a peer's arrive as whole frames. As in Kafka, responses leave in the
-//! order of the requests.
+//! A client's bytes may arrive in pieces of any size; a peer's arrive as whole frames. As in Kafka,
+//! responses leave in the order of the requests.
 //!
-//! A client that stops reading costs at most the send buffer and one response, as in Kafka, which reads the next
-//! request of a connection only after it has sent the response to the previous one. Here a client's next request waits,
-//! undecoded, while
+//! A client that stops reading costs at most the send buffer and one response, as in Kafka, which
+//! reads the next request of a connection only after it has sent the response to the previous one.
+//! Here a client's next request waits, undecoded, while
 //!
-//! - another request of the connection is being served. Produces are served together: their responses are small, and their
-//!   writes share a storage transaction;
+//! - another request of the connection is being served. Produces are served together: their
+//!   responses are small, and their writes share a storage transaction;
 //! - a Produce waits for the transaction coordinator, and the next one could overtake it;
 //! - a request is deferred (`deferred`);
-//! - more than `SEND_BUFFER_BYTES` of responses wait for the client to take them (hosts report this with `Input::Taken`);
+//! - more than `SEND_BUFFER_BYTES` of responses wait for the client to take them (hosts report this
+//!   with `Input::Taken`);
 //! - the client is throttled because it exceeded its quota;
 //! - the host holds the clients (`held_clients`).
 
@@ -35,8 +36,8 @@ use super::api_versions;
 use super::endpoints::{Endpoints, Reached};
 use super::held_clients::Hold;
 
-/// While a client has more bytes of responses than this still to take, its next request waits. Kafka's
-/// `socket.send.buffer.bytes`.
+/// While a client has more bytes of responses than this still to take, its next request waits.
+/// Kafka's `socket.send.buffer.bytes`.
 pub const SEND_BUFFER_BYTES: usize = 102_400;
 /// Maximum number of produce requests of one connection that are served at the same time.
 const PRODUCES_MAX: usize = 100;
@@ -44,7 +45,8 @@ const PRODUCES_MAX: usize = 100;
 const SOFTWARE_CHARS_MAX: usize = 100;
 /// Maximum number of inbound connections.
 const CONNECTIONS_MAX: usize = 10_000;
-/// Maximum bytes of requests that are incomplete or wait, over all clients. Above it the client with the most is closed.
+/// Maximum bytes of requests that are incomplete or wait, over all clients. Above it the client
+/// with the most is closed.
 const HELD_BYTES_MAX: usize = 512 * 1024 * 1024;
 /// These bytes are added up each time that this many have arrived.
 const HELD_CHECK_BYTES: usize = 16 * 1024 * 1024;
@@ -79,8 +81,8 @@ pub enum ConnOutput {
 pub struct Place {
     /// The connection.
     pub conn: Conn,
-    /// Unique over all connections. If a peer closes its connection and opens another, a late reply to a request of the
-    /// first one matches no request of the second.
+    /// Unique over all connections. If a peer closes its connection and opens another, a late reply
+    /// to a request of the first one matches no request of the second.
     pub number: u64,
 }
 
@@ -115,8 +117,8 @@ struct Inbound {
     throttled_until: Option<Instant>,
     /// See `Connections::hold`.
     is_held: bool,
-    /// True if the client has closed the connection. Requests that came before, except fetches, are still served, but
-    /// get no response.
+    /// True if the client has closed the connection. Requests that came before, except fetches, are
+    /// still served, but get no response.
     is_closed: bool,
 }
 
@@ -204,8 +206,8 @@ pub struct Connections {
     /// `Place::number` of the next request.
     next_number: u64,
     next_correlation_id: i32,
-    /// The earliest deadline of a request in flight, or the earliest end of throttling. Stored because it is read after
-    /// each turn.
+    /// The earliest deadline of a request in flight, or the earliest end of throttling. Stored
+    /// because it is read after each turn.
     next_deadline: Option<Instant>,
     outputs: VecDeque<ConnOutput>,
     refusals: VecDeque<String>,
@@ -394,16 +396,16 @@ impl Connections {
         }
     }
 
-    /// True while a request of the client may not be served yet. Until then a host should read no more bytes from the
-    /// client, if it can.
+    /// True while a request of the client may not be served yet. Until then a host should read no
+    /// more bytes from the client, if it can.
     pub fn is_behind(&self, conn: Conn) -> bool {
         self.inbound
             .get(&conn)
             .is_some_and(|inbound| inbound.next.is_some())
     }
 
-    /// The next request that may be served. A request that can't be decoded closes its client's connection;
-    /// `pop_refusal` says why.
+    /// The next request that may be served. A request that can't be decoded closes its client's
+    /// connection; `pop_refusal` says why.
     pub fn next_request(&mut self) -> Option<(Place, AnyFrame)> {
         while let Some(&conn) = self.ready.front() {
             match self.next_frame(conn) {
@@ -476,8 +478,8 @@ impl Connections {
                 correlation_id,
                 ..
             }) => {
-                // This is the only response in a version that the client did not ask for: v0 with the ranges, so that
-                // the client can fall back (KIP-511).
+                // This is the only response in a version that the client did not ask for: v0 with
+                // the ranges, so that the client can fall back (KIP-511).
                 let number = self.wait_for_reply(conn, waiting(0, correlation_id))?;
                 self.reply(
                     Place { conn, number },
@@ -620,8 +622,9 @@ impl Connections {
         }
     }
 
-    /// Closes a client's connection. A peer's connection stays open, because nothing would open it again. The peer
-    /// matches responses by correlation id, so a missing response does not disturb the others.
+    /// Closes a client's connection. A peer's connection stays open, because nothing would open it
+    /// again. The peer matches responses by correlation id, so a missing response does not disturb
+    /// the others.
     pub fn refuse(&mut self, conn: Conn, reason: String) {
         self.refusals.push_back(reason);
         if let Conn::Peer { .. } = conn {
@@ -700,7 +703,8 @@ impl Connections {
         Some((flight.id, result))
     }
 
-    /// Removes and returns the requests whose deadline has passed, and ends throttling that is over.
+    /// Removes and returns the requests whose deadline has passed, and ends throttling that is
+    /// over.
     pub fn expire(&mut self, now: Instant) -> Vec<(BrokerId, RequestId)> {
         let mut expired = Vec::new();
         if self.next_deadline.is_none_or(|at| at > now) {
@@ -880,7 +884,8 @@ mod tests {
         assert!(connections.is_behind(CLIENT));
         connections.taken(CLIENT, 1_000_000);
         let second = next(&mut connections).unwrap();
-        // These 1,000 bytes fit the send buffer, so the next request need not wait for the client to take them.
+        // These 1,000 bytes fit the send buffer, so the next request need not wait for the client
+        // to take them.
         connections.reply(second, records(1_000));
         assert!(next(&mut connections).is_some());
     }

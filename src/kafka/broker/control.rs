@@ -1,5 +1,5 @@
-//! The active controller within its broker. Each of its decisions is appended to the metadata log as one batch; the request
-//! that caused it is answered when the quorum has committed the batch.
+//! The active controller within its broker. Each of its decisions is appended to the metadata log
+//! as one batch; the request that caused it is answered when the quorum has committed the batch.
 
 use std::collections::VecDeque;
 
@@ -28,7 +28,8 @@ pub struct ControlPlane {
     active: Option<LeaderEpoch>,
     /// In order of their end offsets.
     parked: VecDeque<Parked>,
-    /// The last registration or heartbeat of each broker, while this broker leads the quorum but is not active yet.
+    /// The last registration or heartbeat of each broker, while this broker leads the quorum but is
+    /// not active yet.
     early: SortedMap<BrokerId, EarlyRequest>,
     pub(super) log_queries: SortedMap<BrokerId, LogQuery>,
     pub(super) propagation: Propagation,
@@ -79,8 +80,8 @@ impl ControlPlane {
 }
 
 impl Broker {
-    /// Activates the controller when this broker becomes the quorum's leader, and deactivates it when the leadership
-    /// ends.
+    /// Activates the controller when this broker becomes the quorum's leader, and deactivates it
+    /// when the leadership ends.
     pub(super) fn follow_quorum(&mut self, now: Instant) {
         let leading = self
             .quorum
@@ -97,7 +98,8 @@ impl Broker {
                 }
             }
         }
-        // Before this controller decides anything, its image must hold every decision of earlier controllers.
+        // Before this controller decides anything, its image must hold every decision of earlier
+        // controllers.
         if let Some(epoch) = leading
             && self.control.active.is_none()
             && self.replayed == self.quorum.high_watermark()
@@ -109,8 +111,9 @@ impl Broker {
         }
     }
 
-    /// Serves a request for the active controller. Brokers learn of a new leader before its controller is active, and
-    /// would back off if it refused them. So their registrations and heartbeats wait here.
+    /// Serves a request for the active controller. Brokers learn of a new leader before its
+    /// controller is active, and would back off if it refused them. So their registrations and
+    /// heartbeats wait here.
     pub(super) fn serve_when_active(&mut self, asked: Asked, request: ControllerRequest) {
         let sender = match &request {
             ControllerRequest::BrokerRegistration(request) => Some(BrokerId(request.broker_id.0)),
@@ -128,7 +131,8 @@ impl Broker {
             .early
             .insert(sender, EarlyRequest { asked, request })
         {
-            // The older request may come from an incarnation that has ended. An inactive controller refuses it.
+            // The older request may come from an incarnation that has ended. An inactive controller
+            // refuses it.
             self.decide(
                 Asked {
                     now,
@@ -139,7 +143,8 @@ impl Broker {
         }
     }
 
-    /// Serves the requests that came before the controller was active, or refuses them if the leadership has ended.
+    /// Serves the requests that came before the controller was active, or refuses them if the
+    /// leadership has ended.
     pub(super) fn serve_early_requests(&mut self, now: Instant) {
         if self.quorum.is_leader() && !self.control.is_active() {
             return;
@@ -149,8 +154,8 @@ impl Broker {
         }
     }
 
-    /// Makes the decisions that are due: fences brokers that sent no heartbeat, and moves leadership back to preferred
-    /// replicas.
+    /// Makes the decisions that are due: fences brokers that sent no heartbeat, and moves
+    /// leadership back to preferred replicas.
     pub(super) fn tick_controller(&mut self, now: Instant) {
         while self.control.next_deadline().is_some_and(|at| at <= now) {
             let decision = self.control.controller.tick(now);
@@ -195,8 +200,9 @@ impl Broker {
         self.commit(now, Some((token, refusal)), decision);
     }
 
-    /// Appends a decision's records. Its response and its events wait until the records are committed. A decision without
-    /// records may be based on earlier decisions, so it waits for their records.
+    /// Appends a decision's records. Its response and its events wait until the records are
+    /// committed. A decision without records may be based on earlier decisions, so it waits for
+    /// their records.
     pub(super) fn commit(
         &mut self,
         now: Instant,
@@ -219,7 +225,8 @@ impl Broker {
         );
     }
 
-    /// As `commit`, for the values of records. `reply` has the response, and then the refusal for a lost leadership.
+    /// As `commit`, for the values of records. `reply` has the response, and then the refusal for a
+    /// lost leadership.
     pub(super) fn append(
         &mut self,
         now: Instant,
@@ -252,7 +259,8 @@ impl Broker {
                 &batch.build(),
             ) {
                 Ok(end) => end,
-                // The quorum lost its leadership in this turn. `follow_quorum` deactivates the controller.
+                // The quorum lost its leadership in this turn. `follow_quorum` deactivates the
+                // controller.
                 Err(_) => {
                     if let Some(waiting) = reply {
                         self.fx

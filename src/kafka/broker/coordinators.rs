@@ -1,5 +1,6 @@
-//! This broker's coordinators. Each keeps its state in an internal topic. This module reports changes of the topic's
-//! partitions on this broker to the coordinator, and appends the coordinator's records to them.
+//! This broker's coordinators. Each keeps its state in an internal topic. This module reports
+//! changes of the topic's partitions on this broker to the coordinator, and appends the
+//! coordinator's records to them.
 
 use bytes::Bytes;
 
@@ -42,7 +43,8 @@ impl Coordinators {
         }
     }
 
-    /// Each coordinator with the topic that holds its state, and the pending reads. To add a coordinator, add a line here.
+    /// Each coordinator with the topic that holds its state, and the pending reads. To add a
+    /// coordinator, add a line here.
     fn all(
         &mut self,
     ) -> (
@@ -92,8 +94,8 @@ impl Coordinators {
 }
 
 impl Broker {
-    /// Passes role changes, completed reads and new high watermarks to the coordinators, and appends their writes to
-    /// the logs.
+    /// Passes role changes, completed reads and new high watermarks to the coordinators, and
+    /// appends their writes to the logs.
     pub(super) fn drive_coordinators(&mut self, now: Instant) {
         for change in self.replicas.take_role_changes() {
             self.follow_role(now, change);
@@ -137,7 +139,8 @@ impl Broker {
         });
     }
 
-    /// Writes the markers of decided transactions, and gives the transaction coordinator the producer id that it may need.
+    /// Writes the markers of decided transactions, and gives the transaction coordinator the
+    /// producer id that it may need.
     pub(super) fn end_transactions(&mut self, now: Instant) {
         self.verify_again(now);
         let transactions = &mut self.coordinators.transactions;
@@ -179,7 +182,8 @@ impl Broker {
         }
     }
 
-    /// Calls `act` with the coordinator of `topic` and its log, or with each coordinator if `topic` is `None`.
+    /// Calls `act` with the coordinator of `topic` and its log, or with each coordinator if `topic`
+    /// is `None`.
     fn each_coordinator(
         &mut self,
         now: Instant,

@@ -1,7 +1,7 @@
 //! DescribeUserScramCredentials 0 and AlterUserScramCredentials 0 (KIP-554).
 //!
-//! The response to a change waits until all active brokers have replayed it. A client can therefore log in at any broker as
-//! soon as it has the response.
+//! The response to a change waits until all active brokers have replayed it. A client can therefore
+//! log in at any broker as soon as it has the response.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
@@ -20,12 +20,14 @@ use tabmq_sasl::ScramMechanism;
 
 use super::{Asked, Broker, Origin};
 
-/// The longest wait for a broker that is active but does not report its progress, such as a paused one.
+/// The longest wait for a broker that is active but does not report its progress, such as a paused
+/// one.
 const PROPAGATION_WAIT_MAX: Duration = Duration::from_secs(2);
 
 impl Broker {
-    /// Undoes the stored changes of credentials if this broker is the active controller. Returns true if this broker knows
-    /// of none any more. Call it on all brokers until each returns true, and call `poll_output` after each call.
+    /// Undoes the stored changes of credentials if this broker is the active controller. Returns
+    /// true if this broker knows of none any more. Call it on all brokers until each returns true,
+    /// and call `poll_output` after each call.
     pub fn reset_credentials(&mut self, now: Instant) -> bool {
         if self.lifecycle.is_halted() {
             return true;

@@ -1,4 +1,5 @@
-//! Lets a request wait for what this broker is about to have, instead of refusing it, because its sender would back off.
+//! Lets a request wait for what this broker is about to have, instead of refusing it, because its
+//! sender would back off.
 //!
 //! | a request | waits until | whose |
 //! |---|---|---|
@@ -8,10 +9,11 @@
 //! | goes on with a transactional producer | the markers of its last transaction are written | some clients' |
 //! | joins or describes a group, or fetches its offsets | the coordinator has loaded its partition | some clients' |
 //!
-//! "Some clients" are tabmq's own, and all in the profile `test`. The others get the errors that they expect of Kafka.
+//! "Some clients" are tabmq's own, and all in the profile `test`. The others get the errors that
+//! they expect of Kafka.
 //!
-//! Each wait has a limit, after which the request is served with what there is. No request begins to wait while the quorum has
-//! no leader.
+//! Each wait has a limit, after which the request is served with what there is. No request begins
+//! to wait while the quorum has no leader.
 
 use std::collections::VecDeque;
 
@@ -30,8 +32,8 @@ use tabmq_quorum::Starting;
 use super::connections::Conn;
 use super::{Asked, Broker};
 
-/// It is short, because a client may have a short request timeout, and because a follower's fetch of all its partitions waits
-/// if one of them is new.
+/// It is short, because a client may have a short request timeout, and because a follower's fetch
+/// of all its partitions waits if one of them is new.
 const WAIT_MAX: Duration = Duration::from_millis(200);
 /// For the other clients in the profile `test`, whose backoff can be as long.
 const TEST_PROFILE_WAIT_MAX: Duration = Duration::from_secs(1);
@@ -41,8 +43,9 @@ const TEST_PROFILE_WAIT_MAX: Duration = Duration::from_secs(1);
 pub(super) struct DeferredRequests {
     /// In the order in which they have come.
     by_conn: SortedMap<Conn, VecDeque<Deferred>>,
-    /// The topics whose creation has failed in this turn. They stay in `Broker::creating` until the requests that have waited
-    /// for them are served, which would otherwise begin the creation again.
+    /// The topics whose creation has failed in this turn. They stay in `Broker::creating` until the
+    /// requests that have waited for them are served, which would otherwise begin the creation
+    /// again.
     refused_topics: Vec<TopicName>,
 }
 
@@ -79,7 +82,8 @@ impl DeferredRequests {
 }
 
 impl Broker {
-    /// Serves a request of a connection, when this broker has replayed the metadata that it may need.
+    /// Serves a request of a connection, when this broker has replayed the metadata that it may
+    /// need.
     pub(super) fn serve_after_replay(&mut self, conn: Conn, asked: Asked, body: AnyRequest) {
         let known_end = self.quorum.known_end_offset();
         let is_ahead = self.replayed < known_end
@@ -100,7 +104,8 @@ impl Broker {
         });
     }
 
-    /// Serves a client's request that needs no controller, when its topics and its coordinator are ready.
+    /// Serves a client's request that needs no controller, when its topics and its coordinator are
+    /// ready.
     pub(super) fn serve_when_ready(&mut self, conn: Conn, asked: Asked, body: AnyRequest) {
         let is_own = self.connections.is_own_client(conn);
         let may_wait = is_own || self.test_profile.is_some();
@@ -168,7 +173,8 @@ impl Broker {
         self.deferred.by_conn.entry(conn).or_default()
     }
 
-    /// Serves the first request of each connection for as long as it `is_due`. Returns false if none was.
+    /// Serves the first request of each connection for as long as it `is_due`. Returns false if
+    /// none was.
     fn resume_deferred(
         &mut self,
         now: Instant,
@@ -274,7 +280,8 @@ impl Broker {
         }
     }
 
-    /// True if the producer takes this broker for the leader of a partition, and the broker does not.
+    /// True if the producer takes this broker for the leader of a partition, and the broker does
+    /// not.
     fn is_produce_ahead(&self, request: &ProduceRequest) -> bool {
         request.topic_data.iter().any(|topic| {
             topic.partition_data.iter().any(|data| {
@@ -313,8 +320,8 @@ impl Broker {
     }
 }
 
-/// The group of a request that a client may send as its first one to a coordinator. Of several groups, the first.
-/// Commits are left out: one that has waited could undo a later one.
+/// The group of a request that a client may send as its first one to a coordinator. Of several
+/// groups, the first. Commits are left out: one that has waited could undo a later one.
 fn group_of(request: &Request) -> Option<&str> {
     let group = match request {
         Request::JoinGroup(request) => &request.group_id,

@@ -1,4 +1,5 @@
-//! DescribeCluster 0-2, DescribeConfigs 1-4, ListConfigResources 0-1: the responses come from this broker's image.
+//! DescribeCluster 0-2, DescribeConfigs 1-4, ListConfigResources 0-1: the responses come from this
+//! broker's image.
 
 use tabmq_base::config::{ConfigEntry, Kind, client_metrics_entries, group_entries, topic_entries};
 use tabmq_base::types::{TopicName, check_topic_name};
@@ -107,8 +108,8 @@ impl Broker {
         self.fx.reply(token, response);
     }
 
-    /// Lists all topics and brokers, and the groups and client metrics subscriptions that have configs of their own. Version
-    /// 0 asks only for the subscriptions (KIP-714).
+    /// Lists all topics and brokers, and the groups and client metrics subscriptions that have
+    /// configs of their own. Version 0 asks only for the subscriptions (KIP-714).
     pub(super) fn serve_list_config_resources(
         &mut self,
         token: ReplyToken,

@@ -1,4 +1,5 @@
-//! DescribeTopicPartitions 0 (KIP-966): partitions with their eligible leader replicas, one page per request.
+//! DescribeTopicPartitions 0 (KIP-966): partitions with their eligible leader replicas, one page
+//! per request.
 
 use tabmq_base::config::InternalTopic;
 use tabmq_base::sorted::SortedMap;
@@ -21,7 +22,8 @@ use super::{Asked, Broker};
 const PARTITIONS_MAX: usize = 2000;
 
 impl Broker {
-    /// Returns topics in the order of their names, starting at the cursor. A request without topics means all of them.
+    /// Returns topics in the order of their names, starting at the cursor. A request without topics
+    /// means all of them.
     pub(super) fn serve_describe_topic_partitions(
         &mut self,
         token: ReplyToken,

@@ -309,12 +309,14 @@ impl Broker {
         }
     }
 
-    /// Serves a client's request that needs the active controller. If that is another broker, the request is forwarded.
+    /// Serves a client's request that needs the active controller. If that is another broker, the
+    /// request is forwarded.
     pub(super) fn serve_by_controller(&mut self, asked: Asked, body: AnyRequest) {
         let timeout_ms = match &body {
             Frozen(_) if self.control.is_active() => return self.serve_here(asked, newest(body)),
             Frozen(body) => body.timeout_ms(),
-            // The controller forwards these to itself, so that they are sent again if it loses its leadership.
+            // The controller forwards these to itself, so that they are sent again if it loses its
+            // leadership.
             Added(body) => body.timeout_ms(),
         };
         let timeout = timeout_ms

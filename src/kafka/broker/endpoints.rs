@@ -1,5 +1,6 @@
-//! The addresses of brokers in responses. As in Kafka, a response names all brokers by their addresses on the listener
-//! that the request came in on. Clients in the cluster's process have no listener, and get the registered addresses.
+//! The addresses of brokers in responses. As in Kafka, a response names all brokers by their
+//! addresses on the listener that the request came in on. Clients in the cluster's process have no
+//! listener, and get the registered addresses.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::BrokerId;
@@ -10,7 +11,8 @@ use tabmq_protocol::{ErrorCode, Response, StrBytes};
 pub(super) struct Reached {
     /// The listener's number, from 0.
     pub listener: u8,
-    /// The address or name that the client has used. Brokers that advertise no host are named by it.
+    /// The address or name that the client has used. Brokers that advertise no host are named by
+    /// it.
     pub host: StrBytes,
 }
 
@@ -52,7 +54,8 @@ impl Endpoints {
         );
     }
 
-    /// Names the brokers in a response. Like Kafka, it leaves out the brokers that lack the client's listener.
+    /// Names the brokers in a response. Like Kafka, it leaves out the brokers that lack the
+    /// client's listener.
     pub fn readdress(&self, response: &mut Response, reached: &Reached) {
         let port_of = |id| self.ports.get(&(reached.listener, BrokerId(id)));
         let host_of = |id| {

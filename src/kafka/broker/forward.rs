@@ -1,8 +1,8 @@
 //! Forwards requests that need the active controller, each in an Envelope (KIP-590).
 //!
-//! If an attempt gets no response or is refused, the request is sent again, to the controller known by then, until its
-//! deadline. If only the response was lost, the request has already taken effect: CreateTopics then answers
-//! TOPIC_ALREADY_EXISTS, as in Kafka.
+//! If an attempt gets no response or is refused, the request is sent again, to the controller known
+//! by then, until its deadline. If only the response was lost, the request has already taken
+//! effect: CreateTopics then answers TOPIC_ALREADY_EXISTS, as in Kafka.
 
 use bytes::Bytes;
 
@@ -134,7 +134,8 @@ impl Forwarder {
     }
 }
 
-/// The request in its own version and with the client's id and user: the controller needs them for the client's quota.
+/// The request in its own version and with the client's id and user: the controller needs them for
+/// the client's quota.
 fn envelope(
     Forwarded {
         asked, user, body, ..
@@ -148,7 +149,8 @@ fn envelope(
         Ok(bytes) => bytes,
         Err(error) => panic!("a request that was read can't be written: {error}"),
     };
-    // Kafka's `DefaultPrincipalData`: the version 0, the type, the name, and whether it has used a delegation token.
+    // Kafka's `DefaultPrincipalData`: the version 0, the type, the name, and whether it has used a
+    // delegation token.
     let mut principal = Writer::default();
     if user.as_str() != ANONYMOUS {
         principal.i16(0);

@@ -1,4 +1,5 @@
-//! Lets the clients' requests wait while the host replaces the cluster's data, so that no client gets between its steps.
+//! Lets the clients' requests wait while the host replaces the cluster's data, so that no client
+//! gets between its steps.
 
 use bytes::Bytes;
 
@@ -7,12 +8,14 @@ use tabmq_protocol::{ApiKey, Request, decode_request};
 
 use super::Broker;
 
-/// In a request's header, the client id's length follows the API key, the version and the correlation id.
+/// In a request's header, the client id's length follows the API key, the version and the
+/// correlation id.
 const CLIENT_ID_AT: usize = 8;
 
 /// For hosts. It is a trait so that the released `Broker` gets no new method.
 pub trait HoldClients {
-    /// Serves only the clients with these ids. With `None`, it serves all again, including the requests that have waited.
+    /// Serves only the clients with these ids. With `None`, it serves all again, including the
+    /// requests that have waited.
     fn hold_clients(&mut self, now: Instant, except: Option<Vec<String>>);
 }
 
@@ -47,7 +50,8 @@ fn client_id(frame: &[u8]) -> Option<&[u8]> {
     rest.get(..usize::try_from(i16::from_be_bytes(*length)).ok()?)
 }
 
-/// A group waits for a member that has just got its id (KIP-394), and the host could not remove that member.
+/// A group waits for a member that has just got its id (KIP-394), and the host could not remove
+/// that member.
 fn completes_join(frame: &Bytes) -> bool {
     frame.starts_with(&(ApiKey::JoinGroup as i16).to_be_bytes())
         && decode_request(frame.clone()).is_ok_and(

@@ -1,5 +1,6 @@
-//! Keeps the queue server's topics from the clients that come through TCP, for a host whose queues have other logins than
-//! its brokers. Such a client is treated as by Kafka's authorizer: lists omit these topics, and requests for them fail.
+//! Keeps the queue server's topics from the clients that come through TCP, for a host whose queues
+//! have other logins than its brokers. Such a client is treated as by Kafka's authorizer: lists
+//! omit these topics, and requests for them fail.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{TopicId, Uuid};
@@ -31,7 +32,8 @@ impl HiddenTopics {
 }
 
 impl Broker {
-    /// Tells by a topic's name or id whether it is hidden. `None` if the sender of this request sees all topics.
+    /// Tells by a topic's name or id whether it is hidden. `None` if the sender of this request
+    /// sees all topics.
     fn hidden_from(&self, token: ReplyToken) -> Option<impl Fn(&str, Uuid) -> bool> {
         let hidden = self.hidden_topics.as_ref()?;
         self.connections

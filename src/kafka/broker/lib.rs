@@ -1,9 +1,9 @@
-//! The broker: a state machine that does no I/O. `handle` takes an input, `poll_output` returns what the host must do.
-//! Time and the random seed are arguments.
+//! The broker: a state machine that does no I/O. `handle` takes an input, `poll_output` returns
+//! what the host must do. Time and the random seed are arguments.
 //!
-//! In each turn, `handle` passes one input to the part that it concerns (the quorum, the replicas, a coordinator…). The
-//! parts leave requests, replies and storage operations in `Effects`. `settle` delivers these until none is left. Parts
-//! never call each other.
+//! In each turn, `handle` passes one input to the part that it concerns (the quorum, the replicas,
+//! a coordinator…). The parts leave requests, replies and storage operations in `Effects`. `settle`
+//! delivers these until none is left. Parts never call each other.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
@@ -111,7 +111,8 @@ pub enum Input {
         /// The bytes. A frame begins with its length.
         bytes: Bytes,
     },
-    /// A client has taken bytes of its responses. A host may report them in sums of at most half of `SEND_BUFFER_BYTES`.
+    /// A client has taken bytes of its responses. A host may report them in sums of at most half of
+    /// `SEND_BUFFER_BYTES`.
     Taken {
         /// The client's connection.
         by: Conn,
@@ -122,12 +123,12 @@ pub enum Input {
     Opened {
         /// The connection's id from now on.
         conn: Conn,
-        /// The client's address as Java writes it (`/127.0.0.1`): DescribeGroups shows it for group members. Empty for
-        /// a peer.
+        /// The client's address as Java writes it (`/127.0.0.1`): DescribeGroups shows it for group
+        /// members. Empty for a peer.
         host: String,
     },
-    /// A client has reached this broker through TCP at the address `host`. Responses then name each broker by this address
-    /// and its port in `Ports`.
+    /// A client has reached this broker through TCP at the address `host`. Responses then name each
+    /// broker by this address and its port in `Ports`.
     Reached {
         /// The client's connection, just opened.
         conn: Conn,
@@ -136,7 +137,8 @@ pub enum Input {
     },
     /// The TCP port of each broker.
     Ports(Vec<(BrokerId, u16)>),
-    /// The advertised host of each broker that has one. It takes the place of the address in `Reached`.
+    /// The advertised host of each broker that has one. It takes the place of the address in
+    /// `Reached`.
     Hosts(Vec<(BrokerId, String)>),
     /// A connection was closed by its other end, or lost.
     Closed(Conn),
@@ -149,14 +151,15 @@ pub enum Input {
     },
     /// The size of the storage as the host knows it. The host may report it again when it changes.
     Measured(Space),
-    /// The storage begins (true) or ceases to refuse clients' records because it is full. The broker then refuses them
-    /// before it writes anything: each refused write would need another one that cuts the log back.
+    /// The storage begins (true) or ceases to refuse clients' records because it is full. The
+    /// broker then refuses them before it writes anything: each refused write would need another
+    /// one that cuts the log back.
     StorageFull(bool),
-    /// How long the previous turn kept this broker's thread busy. The host reports it after each turn while
-    /// `Broker::counts_time` is true: clients may have quotas for it.
+    /// How long the previous turn kept this broker's thread busy. The host reports it after each
+    /// turn while `Broker::counts_time` is true: clients may have quotas for it.
     Worked(Duration),
-    /// Shut down cleanly. First the controller moves leadership to other brokers; then the broker emits
-    /// `ClusterEvent::ReadyToStop`.
+    /// Shut down cleanly. First the controller moves leadership to other brokers; then the broker
+    /// emits `ClusterEvent::ReadyToStop`.
     ShutDown,
     /// Time has passed.
     Tick,
@@ -183,7 +186,8 @@ pub enum Output {
     },
     /// Show this event on the page.
     Event(ClusterEvent),
-    /// There are no more outputs. Call `handle` with `Input::Tick` at this time, unless a later `Wait` replaces it.
+    /// There are no more outputs. Call `handle` with `Input::Tick` at this time, unless a later
+    /// `Wait` replaces it.
     Wait(Option<Instant>),
 }
 
@@ -211,7 +215,8 @@ enum Origin {
         correlation_id: i32,
         user: StrBytes,
     },
-    /// The reply for `outer`, once all brokers have replayed the metadata log up to `end`, or after `wait`.
+    /// The reply for `outer`, once all brokers have replayed the metadata log up to `end`, or after
+    /// `wait`.
     Propagating {
         outer: ReplyToken,
         end: Offset,
@@ -377,7 +382,8 @@ impl Broker {
         broker
     }
 
-    /// Takes one input. Bytes from outside never cause a panic; a broken invariant of this code does.
+    /// Takes one input. Bytes from outside never cause a panic; a broken invariant of this code
+    /// does.
     pub fn handle(&mut self, now: Instant, input: Input) {
         if self.ignores(&input) {
             return;
@@ -459,7 +465,8 @@ impl Broker {
                         result,
                     );
                 }
-                // The event follows even if the write failed. The next start then counts as one after a crash.
+                // The event follows even if the write failed. The next start then counts as one
+                // after a crash.
                 Some(StorageUser::Lifecycle) => self.fx.event(ClusterEvent::ReadyToStop),
                 None => panic!("storage completed {io:?}, which was not under way"),
             },
@@ -478,7 +485,8 @@ impl Broker {
         self.settle(now);
     }
 
-    /// Takes the results of several storage operations, as `handle` would one after another, but in fewer turns.
+    /// Takes the results of several storage operations, as `handle` would one after another, but in
+    /// fewer turns.
     pub fn handle_completed(&mut self, now: Instant, results: Vec<(IoId, IoResult)>) {
         let mut run = Vec::new();
         for (io, result) in results {
@@ -507,8 +515,8 @@ impl Broker {
         }
     }
 
-    /// True while a request of the client may not be served yet. Until then a host should read no more bytes from the
-    /// client, if it can.
+    /// True while a request of the client may not be served yet. Until then a host should read no
+    /// more bytes from the client, if it can.
     pub fn is_behind(&self, conn: Conn) -> bool {
         self.connections.is_behind(conn) || self.logins.is_behind(conn)
     }
@@ -529,7 +537,8 @@ impl Broker {
         self.connections.endpoints.set_hosts(listener, hosts);
     }
 
-    /// Sets the message with which records are refused while the storage is full (`Input::StorageFull`).
+    /// Sets the message with which records are refused while the storage is full
+    /// (`Input::StorageFull`).
     pub fn set_storage_full_message(&mut self, message: String) {
         self.replicas.set_storage_full_message(message);
     }
@@ -548,7 +557,8 @@ impl Broker {
         })
     }
 
-    /// The reason of an event as a code with values. It is known until `poll_output` returns `Output::Wait`.
+    /// The reason of an event as a code with values. It is known until `poll_output` returns
+    /// `Output::Wait`.
     pub fn code_of(&self, event: &ClusterEvent) -> Option<Coded> {
         self.fx.code_of(event).cloned()
     }
@@ -603,7 +613,8 @@ impl Broker {
         token
     }
 
-    /// Performs the work that is due, and then delivers the contents of `Effects` until nothing is left.
+    /// Performs the work that is due, and then delivers the contents of `Effects` until nothing is
+    /// left.
     fn settle(&mut self, now: Instant) {
         if self.lifecycle.is_halted() {
             self.carry_out(now);
@@ -686,7 +697,8 @@ impl Broker {
         served
     }
 
-    /// Delivers the contents of `Effects`. Returns true if a part got a response, because it may have left more work.
+    /// Delivers the contents of `Effects`. Returns true if a part got a response, because it may
+    /// have left more work.
     fn carry_out(&mut self, now: Instant) -> bool {
         let mut came_back = false;
         while let Some((token, reply)) = self.fx.replies.pop_front() {

@@ -1,4 +1,5 @@
-//! This broker's life as the controller sees it: registration, heartbeats, controlled shutdown (KIP-631).
+//! This broker's life as the controller sees it: registration, heartbeats, controlled shutdown
+//! (KIP-631).
 //!
 //! | state | means | leaves it when |
 //! |---|---|---|
@@ -20,8 +21,9 @@ use tabmq_protocol::messages::broker_registration_request::{Feature, Listener};
 use tabmq_protocol::messages::{self, BrokerHeartbeatRequest, BrokerRegistrationRequest};
 use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
-/// The meta key under which a broker stores its epoch (int64) when it shuts down cleanly. Its next registration names this
-/// epoch, which tells the controller that no record was lost (KIP-966). After a crash the key has an older epoch or none.
+/// The meta key under which a broker stores its epoch (int64) when it shuts down cleanly. Its next
+/// registration names this epoch, which tells the controller that no record was lost (KIP-966).
+/// After a crash the key has an older epoch or none.
 pub const CLEAN_SHUTDOWN_KEY: &str = "clean-shutdown";
 
 /// The pause between attempts while the controller does not respond, or refuses.
@@ -33,8 +35,8 @@ pub struct Lifecycle {
     rng: Rng,
     incarnation: Uuid,
     epoch: Option<BrokerEpoch>,
-    /// The previous epoch to name in the next registration: the one stored by a clean shutdown, or given up by
-    /// `register_anew`.
+    /// The previous epoch to name in the next registration: the one stored by a clean shutdown, or
+    /// given up by `register_anew`.
     left: Option<BrokerEpoch>,
     fenced: bool,
     want_shut_down: bool,
@@ -51,7 +53,8 @@ pub struct Lifecycle {
 }
 
 impl Lifecycle {
-    /// A broker that has just started. `clean_shutdown`: what storage has under `CLEAN_SHUTDOWN_KEY`.
+    /// A broker that has just started. `clean_shutdown`: what storage has under
+    /// `CLEAN_SHUTDOWN_KEY`.
     pub fn new(mut rng: Rng, now: Instant, clean_shutdown: Option<Bytes>) -> Self {
         let epoch = clean_shutdown
             .and_then(|bytes| Some(i64::from_be_bytes(bytes.as_ref().try_into().ok()?)));
@@ -82,8 +85,9 @@ impl Lifecycle {
         self.epoch.is_some() && !self.fenced
     }
 
-    /// Registers again with a new incarnation id. The controller then elects other leaders for the partitions that this
-    /// broker leads, and removes it from ISRs with other members. It rejoins them when it has caught up.
+    /// Registers again with a new incarnation id. The controller then elects other leaders for the
+    /// partitions that this broker leads, and removes it from ISRs with other members. It rejoins
+    /// them when it has caught up.
     pub fn register_anew(&mut self, now: Instant) {
         let Some(epoch) = self.epoch.take() else {
             return;
@@ -130,7 +134,8 @@ impl Lifecycle {
         self.next_at = now;
     }
 
-    /// Sends the next heartbeat at once: this broker has replayed its registration, so the controller can unfence it.
+    /// Sends the next heartbeat at once: this broker has replayed its registration, so the
+    /// controller can unfence it.
     pub fn caught_up(&mut self, now: Instant) {
         self.beats_again = self.in_flight.is_some();
         if self.fenced && self.in_flight.is_none() {
@@ -203,8 +208,8 @@ impl Lifecycle {
             .then_some(self.next_at)
     }
 
-    /// Handles the response to a registration or heartbeat. A response to a request from before the controller changed,
-    /// or from before this broker registered again, is ignored.
+    /// Handles the response to a registration or heartbeat. A response to a request from before the
+    /// controller changed, or from before this broker registered again, is ignored.
     pub fn on_response(
         &mut self,
         turn: &mut Turn<'_>,
@@ -253,7 +258,8 @@ impl Lifecycle {
         }
     }
 
-    /// While this broker waits to be unfenced or to stop, it sends heartbeats more often than the configured interval.
+    /// While this broker waits to be unfenced or to stop, it sends heartbeats more often than the
+    /// configured interval.
     fn pace(&self) -> Duration {
         if self.fenced || self.want_shut_down {
             RETRY

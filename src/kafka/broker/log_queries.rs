@@ -11,12 +11,14 @@ use super::{Asked, Broker};
 #[derive(Clone)]
 pub(super) struct LogQuery {
     id: RequestId,
-    /// The heartbeat of a fenced broker waits for the answer, so that its partitions have leaders once it is unfenced.
+    /// The heartbeat of a fenced broker waits for the answer, so that its partitions have leaders
+    /// once it is unfenced.
     heartbeat: Option<(Asked, ControllerRequest)>,
 }
 
 impl Broker {
-    /// Serves a request for the active controller. A heartbeat may first cause a question to its sender.
+    /// Serves a request for the active controller. A heartbeat may first cause a question to its
+    /// sender.
     pub(super) fn serve_controller(&mut self, asked: Asked, request: ControllerRequest) {
         let ControllerRequest::BrokerHeartbeat(heartbeat) = &request else {
             return self.decide(asked, request);

@@ -1,8 +1,8 @@
-//! Connections that must log in. Until a login has succeeded, its client's bytes go to `tabmq_sasl::server::Login` and
-//! never reach `Connections`.
+//! Connections that must log in. Until a login has succeeded, its client's bytes go to
+//! `tabmq_sasl::server::Login` and never reach `Connections`.
 //!
-//! Deriving the SCRAM keys of a configured user takes milliseconds. The broker derives one in each `Input::Tick`, so that
-//! heartbeats get through while many clients log in.
+//! Deriving the SCRAM keys of a configured user takes milliseconds. The broker derives one in each
+//! `Input::Tick`, so that heartbeats get through while many clients log in.
 
 use std::collections::VecDeque;
 
@@ -34,7 +34,8 @@ pub(super) struct Logins {
     pending: SortedMap<Conn, Pending>,
     /// Connections that are served without a login, but may begin one.
     offered: SortedMap<Conn, Nonce>,
-    /// When to close each pending connection. One that waits for keys has no deadline, because its client is not late.
+    /// When to close each pending connection. One that waits for keys has no deadline, because its
+    /// client is not late.
     deadlines: Timers<Conn>,
     waiting_for_keys: VecDeque<Conn>,
     waiting_for_metadata: Vec<Conn>,
@@ -97,7 +98,8 @@ impl Logins {
 
 /// For a port that serves clients both with and without a login.
 pub trait OfferLogin {
-    /// If this client sends SaslHandshake, it must complete the login. Call it right after `Input::Opened`.
+    /// If this client sends SaslHandshake, it must complete the login. Call it right after
+    /// `Input::Opened`.
     fn offer_login(&mut self, conn: Conn, nonce: Nonce);
 }
 
@@ -115,7 +117,8 @@ impl Broker {
         self.logins.users = users;
     }
 
-    /// Serves nothing on a client's connection until it has logged in. Call it right after `Input::Opened`.
+    /// Serves nothing on a client's connection until it has logged in. Call it right after
+    /// `Input::Opened`.
     pub fn require_login(&mut self, now: Instant, conn: Conn, nonce: Nonce) {
         if self.connections.is_open(conn) {
             let (login, state) = (Login::new(nonce), State::Waits(Need::Bytes));
@@ -172,7 +175,8 @@ impl Broker {
         }
     }
 
-    /// Goes on with the logins that have waited for metadata, and closes the connections whose time is over.
+    /// Goes on with the logins that have waited for metadata, and closes the connections whose time
+    /// is over.
     pub(super) fn tick_logins(&mut self, now: Instant) {
         if self.has_current_metadata() {
             for conn in std::mem::take(&mut self.logins.waiting_for_metadata) {
@@ -239,7 +243,8 @@ impl Broker {
         false
     }
 
-    /// False after a start or a pause, when the image may still have a credential that was changed since.
+    /// False after a start or a pause, when the image may still have a credential that was changed
+    /// since.
     pub(super) fn has_current_metadata(&self) -> bool {
         self.caught_up && !self.replicas.is_suspended()
     }

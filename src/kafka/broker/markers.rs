@@ -1,6 +1,6 @@
-//! Writes the markers that end transactions: sends them to the leader of each partition until it confirms them. The
-//! transaction coordinator decides how a transaction ends (`MarkerOrder`). This module reports back when all markers
-//! are written.
+//! Writes the markers that end transactions: sends them to the leader of each partition until it
+//! confirms them. The transaction coordinator decides how a transaction ends (`MarkerOrder`). This
+//! module reports back when all markers are written.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -59,7 +59,8 @@ pub(super) struct Markers {
 }
 
 impl Markers {
-    /// Takes the coordinator's orders, and sends the markers that are due. Returns true if a transaction has ended.
+    /// Takes the coordinator's orders, and sends the markers that are due. Returns true if a
+    /// transaction has ended.
     pub(super) fn tick(
         &mut self,
         turn: &mut Turn<'_>,
@@ -168,7 +169,8 @@ impl Markers {
                 match codes.get(&tp).copied() {
                     Some(0) => {}
                     _ if mutated(Mutation::FailedMarkerCounts) => {}
-                    // Another broker has become the coordinator, and writes the markers, or the transaction has long ended.
+                    // Another broker has become the coordinator, and writes the markers, or the
+                    // transaction has long ended.
                     Some(code)
                         if [
                             ErrorCode::TransactionCoordinatorFenced,

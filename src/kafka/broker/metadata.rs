@@ -1,5 +1,6 @@
-//! Metadata 0-13 and FindCoordinator 0-6: the leaders of partitions and the coordinators of groups and transactions. A
-//! client's request for an unknown topic creates the topic if `auto.create.topics.enable` and the request allow it.
+//! Metadata 0-13 and FindCoordinator 0-6: the leaders of partitions and the coordinators of groups
+//! and transactions. A client's request for an unknown topic creates the topic if
+//! `auto.create.topics.enable` and the request allow it.
 
 use tabmq_base::config::{Creation, InternalTopic, KeyType};
 use tabmq_base::sorted::SortedSet;
@@ -26,18 +27,20 @@ use super::{Asked, Broker, Origin};
 
 /// The first version in which a FindCoordinator request may have several keys.
 const BATCHED_VERSION: i16 = 4;
-/// The first version in which a topic may be named by its id alone. Requests have the field from version 10 on, but Kafka
-/// refuses its use before 12.
+/// The first version in which a topic may be named by its id alone. Requests have the field from
+/// version 10 on, but Kafka refuses its use before 12.
 const BY_ID_VERSION: i16 = 12;
-/// One Metadata request creates topics with about this many partitions. The client's next request creates more.
+/// One Metadata request creates topics with about this many partitions. The client's next request
+/// creates more.
 const CREATED_PARTITIONS_MAX: usize = 1000;
 
-/// The operations that a client may perform on a topic, one bit each (KIP-430): read, write, create, delete, alter,
-/// describe, describe configs, alter configs. Every client may perform all of them, as in Kafka without an authorizer.
+/// The operations that a client may perform on a topic, one bit each (KIP-430): read, write,
+/// create, delete, alter, describe, describe configs, alter configs. Every client may perform all
+/// of them, as in Kafka without an authorizer.
 pub(super) const TOPIC_OPERATIONS: i32 =
     1 << 3 | 1 << 4 | 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8 | 1 << 10 | 1 << 11;
-/// The operations that a client may perform on the cluster: create, alter, describe, cluster action, describe configs,
-/// alter configs, idempotent write.
+/// The operations that a client may perform on the cluster: create, alter, describe, cluster
+/// action, describe configs, alter configs, idempotent write.
 pub(super) const CLUSTER_OPERATIONS: i32 =
     1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 10 | 1 << 11 | 1 << 12;
 
@@ -157,8 +160,8 @@ impl Broker {
         }
     }
 
-    /// The broker to which clients should send requests for the controller: the active controller if it is unfenced,
-    /// else any unfenced broker, since every broker forwards them.
+    /// The broker to which clients should send requests for the controller: the active controller
+    /// if it is unfenced, else any unfenced broker, since every broker forwards them.
     fn controller_for_clients(&self) -> Option<BrokerId> {
         let up = |id: &BrokerId| self.image.broker(*id).is_some_and(|broker| !broker.fenced);
         self.quorum
@@ -207,7 +210,8 @@ impl Broker {
         state.replicas.iter().copied().filter(offline).collect()
     }
 
-    /// Begins the creations that serving the request would cause. Returns the missing topics that are being created.
+    /// Begins the creations that serving the request would cause. Returns the missing topics that
+    /// are being created.
     pub(super) fn create_named_topics(
         &mut self,
         asked: &Asked,
@@ -244,7 +248,8 @@ impl Broker {
             .collect()
     }
 
-    /// Begins to create the topic of the coordinators for this `KeyType`, and returns it. `None` if it exists.
+    /// Begins to create the topic of the coordinators for this `KeyType`, and returns it. `None` if
+    /// it exists.
     pub(super) fn create_coordinators_topic(
         &mut self,
         now: Instant,
@@ -258,7 +263,8 @@ impl Broker {
         Some(name)
     }
 
-    /// Creates topics that a client's Metadata request named. The client finds them with its next Metadata request.
+    /// Creates topics that a client's Metadata request named. The client finds them with its next
+    /// Metadata request.
     fn create_missing_topics(&mut self, now: Instant, creator: Option<Creator>, names: &[String]) {
         let (internal, others): (Vec<_>, Vec<_>) = names
             .iter()
@@ -287,7 +293,8 @@ impl Broker {
         InternalTopic::named(name).map_or(defaults, |internal| internal.creation(&self.config))
     }
 
-    /// Creates a topic unless that is under way. Its partitions count for the client's `controller_mutation_rate`.
+    /// Creates a topic unless that is under way. Its partitions count for the client's
+    /// `controller_mutation_rate`.
     pub(super) fn create_topic(
         &mut self,
         now: Instant,

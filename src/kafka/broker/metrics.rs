@@ -20,8 +20,8 @@ pub struct Metrics {
     waiting: SortedMap<ReplyToken, (i16, Instant)>,
 }
 
-/// Totals since the broker's start, although Kafka's names suggest rates. For a rate, divide the difference of two
-/// reports by the time between them.
+/// Totals since the broker's start, although Kafka's names suggest rates. For a rate, divide the
+/// difference of two reports by the time between them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Meters {
@@ -43,7 +43,8 @@ pub struct Meters {
     pub leader_election_rate_and_time_ms: u64,
     /// The number of these leaders that may lack committed records.
     pub unclean_leader_elections_per_sec: u64,
-    /// Whole frames received from brokers, and pieces of any size received from clients. Kafka has no such metric.
+    /// Whole frames received from brokers, and pieces of any size received from clients. Kafka has
+    /// no such metric.
     pub frames_in_per_sec: u64,
     /// Frames sent. Kafka has no such metric.
     pub frames_out_per_sec: u64,
@@ -57,7 +58,8 @@ pub struct Gauges {
     pub partition_count: usize,
     /// Partitions led here.
     pub leader_count: usize,
-    /// Partitions led here with a replica that is not in sync. Replicas that a reassignment is adding don't count.
+    /// Partitions led here with a replica that is not in sync. Replicas that a reassignment is
+    /// adding don't count.
     pub under_replicated_partitions: usize,
     /// Partitions led here with fewer in-sync replicas than `min.insync.replicas`.
     pub under_min_isr_partition_count: usize,
@@ -83,7 +85,8 @@ pub struct Gauges {
 pub struct RequestStats {
     /// The number of responses.
     pub count: u64,
-    /// Sum of the times from request to response, in ms. That of a fetch includes its wait for records.
+    /// Sum of the times from request to response, in ms. That of a fetch includes its wait for
+    /// records.
     pub total_time_ms: u64,
     /// Longest time from request to response, in ms.
     pub max_time_ms: u64,

@@ -1,10 +1,11 @@
-//! Notices that the broker was frozen (the browser suspended its tab, the machine slept), and checks its role before it
-//! acts.
+//! Notices that the broker was frozen (the browser suspended its tab, the machine slept), and
+//! checks its role before it acts.
 //!
-//! A broker knows when it asked to be woken. If that time is long past, the controller may have fenced the broker and
-//! elected other leaders, and the broker's queue still has requests from before the pause. The broker therefore appends
-//! nothing, serves no consumer and acknowledges nothing until the quorum has confirmed which records are committed and
-//! the broker has replayed them. The sessions of group members and brokers that it watches, and the time for logins, are
+//! A broker knows when it asked to be woken. If that time is long past, the controller may have
+//! fenced the broker and elected other leaders, and the broker's queue still has requests from
+//! before the pause. The broker therefore appends nothing, serves no consumer and acknowledges
+//! nothing until the quorum has confirmed which records are committed and the broker has replayed
+//! them. The sessions of group members and brokers that it watches, and the time for logins, are
 //! extended by the length of the pause.
 
 use tabmq_base::event::ClusterEvent;
@@ -56,8 +57,8 @@ impl Broker {
             .set_suspended(self.replicas.is_suspended());
     }
 
-    /// Ends the suspension once the replayed metadata is current. The broker then serves the partitions that it still
-    /// leads.
+    /// Ends the suspension once the replayed metadata is current. The broker then serves the
+    /// partitions that it still leads.
     pub(super) fn end_recheck(&mut self, now: Instant) {
         if self.replicas.is_suspended() && !self.quorum.is_doubtful(self.replayed) {
             self.quorum.end_doubt();

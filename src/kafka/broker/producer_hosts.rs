@@ -1,4 +1,5 @@
-//! Tells the transaction coordinator in which tab or worker a producer runs, and which of these have ended.
+//! Tells the transaction coordinator in which tab or worker a producer runs, and which of these
+//! have ended.
 
 use tabmq_base::time::Instant;
 use tabmq_coordinator::transaction::ProducerHosts;
@@ -9,12 +10,14 @@ use super::Broker;
 /// The start of the host of each tab and worker, as in `www/sdk/tabs/client-hosts.js`.
 const TAB_PREFIX: &str = "/tab-";
 
-/// The tab or worker of the producer that has this transactional id, if this broker is its coordinator.
+/// The tab or worker of the producer that has this transactional id, if this broker is its
+/// coordinator.
 pub fn producer_host<'a>(broker: &'a Broker, transactional_id: &str) -> Option<&'a str> {
     broker.coordinators.transactions.host_of(transactional_id)
 }
 
-/// Aborts the open transactions of these tabs and workers, which must be all that have ended for good.
+/// Aborts the open transactions of these tabs and workers, which must be all that have ended for
+/// good.
 pub fn set_ended_hosts(broker: &mut Broker, now: Instant, hosts: Vec<String>) {
     broker.wake(now);
     let turn = &mut Turn {
@@ -29,8 +32,9 @@ pub fn set_ended_hosts(broker: &mut Broker, now: Instant, hosts: Vec<String>) {
 }
 
 impl Broker {
-    /// The tab or worker with which the sender of a request ends. Only tabmq's own clients are bound to one: any other
-    /// library may be given a connection from elsewhere, and go on with its transaction.
+    /// The tab or worker with which the sender of a request ends. Only tabmq's own clients are
+    /// bound to one: any other library may be given a connection from elsewhere, and go on with its
+    /// transaction.
     pub(super) fn bound_host(&self, token: ReplyToken) -> Option<String> {
         let conn = self.conn_of(token)?;
         let host = self.connections.host(conn);

@@ -1,5 +1,5 @@
-//! InitProducerId 0-5 for idempotent producers. The ids come from blocks that the controller allocates (KIP-730). The
-//! transaction coordinator takes its producer ids from the same blocks.
+//! InitProducerId 0-5 for idempotent producers. The ids come from blocks that the controller
+//! allocates (KIP-730). The transaction coordinator takes its producer ids from the same blocks.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -37,7 +37,8 @@ impl ProducerIds {
         }
     }
 
-    /// An id of the block. `None` if no id is left: another block is on its way, so try again later.
+    /// An id of the block. `None` if no id is left: another block is on its way, so try again
+    /// later.
     pub fn next(&mut self, now: Instant) -> Option<ProducerId> {
         let id = self.block.next();
         self.wanted = id.is_none();
@@ -47,7 +48,8 @@ impl ProducerIds {
         id.map(ProducerId)
     }
 
-    /// Requests a block from the controller if one is needed. Requests past their deadline get an error.
+    /// Requests a block from the controller if one is needed. Requests past their deadline get an
+    /// error.
     pub fn tick(
         &mut self,
         turn: &mut Turn<'_>,
@@ -59,7 +61,8 @@ impl ProducerIds {
             .waiting
             .pop_front_if(|(_, deadline)| *deadline <= turn.now)
         {
-            // Every client tries again after this error. Kafka sends it, too, while it waits for a block.
+            // Every client tries again after this error. Kafka sends it, too, while it waits for a
+            // block.
             turn.fx
                 .reply(token, refusal(ErrorCode::CoordinatorLoadInProgress));
         }
@@ -77,8 +80,8 @@ impl ProducerIds {
         let body = AllocateProducerIdsRequest::default()
             .with_broker_id(messages::BrokerId(config.node_id.0))
             .with_broker_epoch(epoch.0);
-        // Shorter than the clients' timeout, so that a lost request can be repeated. A block that is never used does no
-        // harm.
+        // Shorter than the clients' timeout, so that a lost request can be repeated. A block that
+        // is never used does no harm.
         let timeout = config
             .request_timeout()
             .min(config.broker_session_timeout());

@@ -1,7 +1,9 @@
-//! The controller answers some changes only when all active brokers have replayed them: those of topics, configs
-//! and credentials. A client can then use the change at any broker, without a refusal and a pause before its next attempt.
+//! The controller answers some changes only when all active brokers have replayed them: those of
+//! topics, configs and credentials. A client can then use the change at any broker, without a
+//! refusal and a pause before its next attempt.
 //!
-//! A broker that replays such a change sends its next heartbeat at once, which tells the controller its offset.
+//! A broker that replays such a change sends its next heartbeat at once, which tells the controller
+//! its offset.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
@@ -12,10 +14,12 @@ use tabmq_protocol::ControllerRequest;
 
 use super::{Broker, Origin};
 
-/// The longest wait after a change of topics or configs. It is short, because clients cope with a broker that is behind.
+/// The longest wait after a change of topics or configs. It is short, because clients cope with a
+/// broker that is behind.
 const WAIT_MAX: Duration = Duration::from_millis(100);
 
-/// At the controller: the responses to committed changes that some broker may not have replayed yet.
+/// At the controller: the responses to committed changes that some broker may not have replayed
+/// yet.
 #[derive(Clone, Default)]
 pub(super) struct Propagation {
     /// The offset in each broker's last heartbeat.
@@ -73,7 +77,8 @@ pub(super) fn is_propagated_record(record: &MetadataRecord) -> bool {
 }
 
 impl Broker {
-    /// A token whose reply goes to `outer` when the brokers have replayed these records, which are appended next.
+    /// A token whose reply goes to `outer` when the brokers have replayed these records, which are
+    /// appended next.
     pub(super) fn after_propagation(
         &mut self,
         outer: ReplyToken,
@@ -85,7 +90,8 @@ impl Broker {
             propagation.last_change = log_end;
         }
 
-        // A request that changes nothing waits too: another one may just have created the same topic.
+        // A request that changes nothing waits too: another one may just have created the same
+        // topic.
         let end = propagation.last_change.min(log_end);
         if self.has_lost_a_broker() {
             return outer;

@@ -1,5 +1,6 @@
-//! Client quotas (KIP-13, KIP-124, KIP-546, KIP-599). If a client uses more than its quota, the response has a throttle
-//! time, and the client's next request waits until that time is over. Also serves `DescribeClientQuotas` 0-1.
+//! Client quotas (KIP-13, KIP-124, KIP-546, KIP-599). If a client uses more than its quota, the
+//! response has a throttle time, and the client's next request waits until that time is over. Also
+//! serves `DescribeClientQuotas` 0-1.
 //!
 //! | quota | what is counted |
 //! |---|---|
@@ -9,9 +10,10 @@
 //! | `controller_mutation_rate` | created and deleted partitions, counted by the controller (`controller/mutations.rs`) |
 //! | `connection_creation_rate` | nothing: it limits IP addresses, and all clients are on this machine |
 //!
-//! As in Kafka, a rate is averaged over eleven windows of one second, so that a short burst is not throttled. If several
-//! quotas match a client, the most specific one applies (`MetadataImage::quota_of_user`). A quota of a user has one
-//! rate for all of that user's connections, and so on for a client id and for both.
+//! As in Kafka, a rate is averaged over eleven windows of one second, so that a short burst is not
+//! throttled. If several quotas match a client, the most specific one applies
+//! (`MetadataImage::quota_of_user`). A quota of a user has one rate for all of that user's
+//! connections, and so on for a client id and for both.
 
 use std::collections::VecDeque;
 
@@ -50,8 +52,8 @@ pub struct Quotas {
     rates: SortedMap<(&'static str, QuotaEntity), Rate>,
     /// The number of rates after old ones were last removed.
     rates_kept: usize,
-    /// The users and client ids whose requests were served since the last call of `worked`. Empty if no client has a quota
-    /// for `request_percentage`.
+    /// The users and client ids whose requests were served since the last call of `worked`. Empty
+    /// if no client has a quota for `request_percentage`.
     served: Vec<(StrBytes, String)>,
 }
 
@@ -96,7 +98,8 @@ impl Rate {
     }
 }
 
-/// Maximum bytes of one fetch response: a larger one would be throttled even if the client had fetched nothing before.
+/// Maximum bytes of one fetch response: a larger one would be throttled even if the client had
+/// fetched nothing before.
 pub fn fetch_bytes_max(image: &MetadataImage, user: &str, client_id: &str) -> i32 {
     let quota = image.quota_of_user(user, client_id, FETCHED);
     quota.map_or(i32::MAX, |(_, limit)| {
@@ -110,7 +113,8 @@ pub fn counts_time(image: &MetadataImage) -> bool {
 }
 
 impl Quotas {
-    /// Notes that a client's request is served in this turn. `client` returns its user and its client id.
+    /// Notes that a client's request is served in this turn. `client` returns its user and its
+    /// client id.
     pub fn serves(&mut self, image: &MetadataImage, client: impl FnOnce() -> (StrBytes, String)) {
         match counts_time(image) {
             true => self.served.push(client()),
@@ -132,8 +136,8 @@ impl Quotas {
         }
     }
 
-    /// Counts the bytes of a client's produce request or fetch response. Returns the throttle time and sets it in the
-    /// response. A throttled fetch returns no records and is not counted.
+    /// Counts the bytes of a client's produce request or fetch response. Returns the throttle time
+    /// and sets it in the response. A throttled fetch returns no records and is not counted.
     pub fn throttle(
         &mut self,
         now: Instant,
@@ -150,7 +154,8 @@ impl Quotas {
         if image.quotas().is_empty() {
             return told;
         }
-        // Under a default quota each client id has a rate. Those of clients that have gone would stay.
+        // Under a default quota each client id has a rate. Those of clients that have gone would
+        // stay.
         if self.rates.len() > self.rates_kept.max(RATES_MIN) * 2 {
             let is_recent =
                 |(begun, _): &(Instant, f64)| now.0.saturating_sub(begun.0) < WINDOW_MS * WINDOWS;
@@ -295,7 +300,8 @@ impl Serve<DescribeClientQuotasRequest, Asked, ()> for Broker {
 mod tests {
     use super::*;
 
-    /// The numbers of Kafka's `ClientQuotaManagerTest`: 6300 bytes in 10.5 s are 600 B/s, the limit is 500 B/s.
+    /// The numbers of Kafka's `ClientQuotaManagerTest`: 6300 bytes in 10.5 s are 600 B/s, the limit
+    /// is 500 B/s.
     #[test]
     fn the_throttle_time_is_kafkas() {
         let mut rate = Rate::default();

@@ -1,5 +1,6 @@
-//! Refuses requests that name the same thing again and again. The response has a part for each naming, and a part may be
-//! as large as a group or a broker's configs. So a request of some kB could ask for a response of gigabytes.
+//! Refuses requests that name the same thing again and again. The response has a part for each
+//! naming, and a part may be as large as a group or a broker's configs. So a request of some kB
+//! could ask for a response of gigabytes.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_controller::Resource;

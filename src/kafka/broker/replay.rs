@@ -51,8 +51,9 @@ impl Broker {
             self.follow_configs();
         }
         self.release_committed();
-        // Until this broker has replayed its own registration, its image is out of date, and the broker could lead in
-        // an epoch that has ended. Therefore all changes up to the registration are applied at once.
+        // Until this broker has replayed its own registration, its image is out of date, and the
+        // broker could lead in an epoch that has ended. Therefore all changes up to the
+        // registration are applied at once.
         let registered = self
             .lifecycle
             .broker_epoch()
@@ -63,8 +64,8 @@ impl Broker {
         }
     }
 
-    /// Applies the dynamic configs of brokers and groups. Topics inherit from those of brokers, so each partition's
-    /// configuration is resolved again.
+    /// Applies the dynamic configs of brokers and groups. Topics inherit from those of brokers, so
+    /// each partition's configuration is resolved again.
     fn follow_configs(&mut self) {
         let own = self
             .image
@@ -138,7 +139,8 @@ impl Broker {
     fn act_on(&mut self, now: Instant, changes: Changes) {
         let changed = self.specs(&changes);
         if changes.brokers {
-            // Other live brokers may raise a high watermark. A leader that loses its replica now acknowledges nothing by that.
+            // Other live brokers may raise a high watermark. A leader that loses its replica now
+            // acknowledges nothing by that.
             let is_lost = |spec: &&PartitionSpec| {
                 !spec.replicas.contains(&self.config.node_id)
                     && self.replicas.led(spec.log_id()).is_some()
@@ -226,7 +228,8 @@ impl Broker {
             );
         }
         if !std::mem::replace(&mut self.caught_up, true) {
-            // By now every existing topic has claimed its logs. The remaining logs belong to deleted topics.
+            // By now every existing topic has claimed its logs. The remaining logs belong to
+            // deleted topics.
             self.replicas.remove_strays(&mut Turn {
                 now,
                 fx: &mut self.fx,
@@ -260,7 +263,8 @@ impl Broker {
 
     /// The changed partitions, in the form that the replicas need.
     fn specs(&self, changes: &Changes) -> Vec<PartitionSpec> {
-        // The partitions of a topic follow each other and share one configuration, and so do most topics.
+        // The partitions of a topic follow each other and share one configuration, and so do most
+        // topics.
         let mut resolved: SortedMap<Vec<(String, String)>, TopicConfig> = SortedMap::new();
         let mut last: Option<(TopicId, TopicConfig)> = None;
         let mut specs = Vec::with_capacity(changes.partitions.len());

@@ -1,4 +1,5 @@
-//! Which clients have written which records, for the page. A record does not name its sender, but its Produce request does.
+//! Which clients have written which records, for the page. A record does not name its sender, but
+//! its Produce request does.
 
 use std::collections::VecDeque;
 
@@ -21,7 +22,8 @@ const RUNS_MAX: usize = 64;
 /// The most characters of a client id.
 const CLIENT_ID_CHARS_MAX: usize = 100;
 
-/// What the clients with one id have written to one topic, in the partitions that this broker has led since its start.
+/// What the clients with one id have written to one topic, in the partitions that this broker has
+/// led since its start.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -32,7 +34,8 @@ pub struct Sender {
     topic_id: TopicId,
     /// The acknowledged records, and those with acks=0.
     records: u64,
-    /// The last runs of consecutive records, oldest first: the partition, the first offset, and the offset after the last.
+    /// The last runs of consecutive records, oldest first: the partition, the first offset, and the
+    /// offset after the last.
     runs: VecDeque<(i32, i64, i64)>,
 }
 
@@ -95,7 +98,8 @@ impl Senders {
                 .iter()
                 .for_each(|batch| self.add(image, &client_id, batch, None)),
             Reply::Response(Response::Produce(response)) => {
-                // The answers are mostly in the order of the request, so each search begins where the last has ended.
+                // The answers are mostly in the order of the request, so each search begins where
+                // the last has ended.
                 let mut at = 0;
                 for topic in &response.responses {
                     let topic_id = id_of(image, topic.name.as_str(), TopicId(topic.topic_id));

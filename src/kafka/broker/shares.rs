@@ -39,7 +39,8 @@ impl Broker {
             replies_before,
         } in cx.missing_topics
         {
-            // On the active controller a creation answers fetches of the metadata. Replies keep the order of their causes.
+            // On the active controller a creation answers fetches of the metadata. Replies keep the
+            // order of their causes.
             let later = self
                 .fx
                 .replies

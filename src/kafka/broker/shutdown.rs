@@ -8,8 +8,9 @@ use super::lifecycle::CLEAN_SHUTDOWN_KEY;
 use super::{Broker, Input};
 
 impl Broker {
-    /// Shuts down cleanly together with all other brokers. Unlike `Input::ShutDown`, it needs no controller and moves no
-    /// leadership. The broker serves nothing more, flushes its storage, and emits `ClusterEvent::ReadyToStop`.
+    /// Shuts down cleanly together with all other brokers. Unlike `Input::ShutDown`, it needs no
+    /// controller and moves no leadership. The broker serves nothing more, flushes its storage, and
+    /// emits `ClusterEvent::ReadyToStop`.
     pub fn halt(&mut self, now: Instant) {
         self.lifecycle.halt();
         self.finish_shutdown(now);

@@ -1,24 +1,27 @@
-//! An idle cluster *sleeps*: the timers by which brokers notice each other's failure stand still, and so heartbeats and
-//! empty fetches cease. Everything else goes on: a broker serves its clients, and keeps their timers and those of its logs.
+//! An idle cluster *sleeps*: the timers by which brokers notice each other's failure stand still,
+//! and so heartbeats and empty fetches cease. Everything else goes on: a broker serves its clients,
+//! and keeps their timers and those of its logs.
 //!
-//! The hosts decide together, because only they know that no broker and no link has failed. They let the brokers sleep
-//! while each one `is_idle`. A broker wakes as if it had just heard of all others, so a failure takes one timeout to notice,
-//! as always.
+//! The hosts decide together, because only they know that no broker and no link has failed. They
+//! let the brokers sleep while each one `is_idle`. A broker wakes as if it had just heard of all
+//! others, so a failure takes one timeout to notice, as always.
 
 use tabmq_base::time::{Duration, Instant};
 
 use super::Broker;
 
-/// A broker is idle after this time without a write, an event, or a request to a peer other than a heartbeat or a fetch.
+/// A broker is idle after this time without a write, an event, or a request to a peer other than a
+/// heartbeat or a fetch.
 const IDLE_AFTER: Duration = Duration::from_secs(2);
-/// A heartbeat or fetch without a response for this long may be lost, and its timeout must run. Less than `IDLE_AFTER`,
-/// which follows the end of each fault of a link.
+/// A heartbeat or fetch without a response for this long may be lost, and its timeout must run.
+/// Less than `IDLE_AFTER`, which follows the end of each fault of a link.
 const POLL_AGE_MAX: Duration = Duration::from_secs(1);
 /// Each turn of a sleeping broker puts these timers off by this time. One is due at least as often.
 const PUT_OFF: Duration = Duration::from_secs(3600);
 
 impl Broker {
-    /// True if this broker has had nothing to do with its peers for a while, and all of them are connected and running.
+    /// True if this broker has had nothing to do with its peers for a while, and all of them are
+    /// connected and running.
     pub fn is_idle(&self, now: Instant) -> bool {
         let is_here = |id| id == self.config.node_id || self.connections.has_peer(id);
         now.since(self.active_at) >= IDLE_AFTER
@@ -46,8 +49,8 @@ impl Broker {
         }
     }
 
-    /// Something happens that concerns the peers: the broker wakes, and is not idle for a while. A host calls this
-    /// when a fault of a link ends.
+    /// Something happens that concerns the peers: the broker wakes, and is not idle for a while. A
+    /// host calls this when a fault of a link ends.
     pub fn wake(&mut self, now: Instant) {
         self.active_at = now;
         if std::mem::take(&mut self.is_asleep) {

@@ -1,5 +1,5 @@
-//! Lets the host delete old records for `reset` and `advanceTime` (`www/sdk/cluster/logs.js`). These are no requests, so faults,
-//! quotas and a hold of the clients don't affect them.
+//! Lets the host delete old records for `reset` and `advanceTime` (`www/sdk/cluster/logs.js`).
+//! These are no requests, so faults, quotas and a hold of the clients don't affect them.
 
 use serde::Serialize;
 
@@ -81,7 +81,8 @@ pub fn list_logs(broker: &Broker, now: Instant) -> LogList {
     }
 }
 
-/// Applies `trims` to this broker's replicas, and removes those that are done. Call it with the others after each turn.
+/// Applies `trims` to this broker's replicas, and removes those that are done. Call it with the
+/// others after each turn.
 pub fn trim_logs(broker: &mut Broker, now: Instant, trims: &mut Vec<Trim>) {
     broker.wake(now);
     broker.replicas.trim(

@@ -1,7 +1,8 @@
-//! Transactional writes: the first records of a transaction in a partition, and the offsets that a producer commits for
-//! a group. Before they are appended, the transaction coordinator confirms that the partition belongs to the open
-//! transaction (KIP-890). With `transaction.version` 2, clients do not add partitions to a transaction themselves; the
-//! coordinator adds the partition at this point.
+//! Transactional writes: the first records of a transaction in a partition, and the offsets that a
+//! producer commits for a group. Before they are appended, the transaction coordinator confirms
+//! that the partition belongs to the open transaction (KIP-890). With `transaction.version` 2,
+//! clients do not add partitions to a transaction themselves; the coordinator adds the partition at
+//! this point.
 
 use tabmq_base::config::{KeyType, OFFSETS_TOPIC};
 use tabmq_base::sorted::SortedMap;
@@ -28,8 +29,8 @@ const OFFSETS_ADD_VERSION: i16 = 5;
 const PRODUCE_ABORTABLE_VERSION: i16 = 11;
 /// The first version of TxnOffsetCommit whose clients know TRANSACTION_ABORTABLE.
 const OFFSETS_ABORTABLE_VERSION: i16 = 4;
-/// The pause before the next request to the coordinator, if that has waited in vain for the markers of the producer's last
-/// transaction (`additions`).
+/// The pause before the next request to the coordinator, if that has waited in vain for the markers
+/// of the producer's last transaction (`additions`).
 const RETRY: Duration = Duration::from_millis(10);
 /// How many refused batches are remembered. Producers send them again within moments.
 const REFUSED_MAX: usize = 1000;
@@ -61,8 +62,8 @@ pub(super) struct Verifier {
 }
 
 impl Verifier {
-    /// Keeps a new producer's batches in order: after its first one was refused, a later one must not become the first.
-    /// (Kafka's `VerificationStateEntry`.)
+    /// Keeps a new producer's batches in order: after its first one was refused, a later one must
+    /// not become the first. (Kafka's `VerificationStateEntry`.)
     fn in_order(
         &mut self,
         batch: &Unverified,
@@ -219,8 +220,9 @@ impl Broker {
             self.connections.hold(conn, false);
         }
         let producer = unverified.first().map(|first| first.producer);
-        // Where each transaction has an epoch of its own, the epoch tells whether a marker has ended this one. A marker that was
-        // written since may be that of the producer's last transaction.
+        // Where each transaction has an epoch of its own, the epoch tells whether a marker has
+        // ended this one. A marker that was written since may be that of the producer's last
+        // transaction.
         let as_of = |end| if adds { Offset(i64::MAX) } else { end };
         let verified: Verified = unverified
             .into_iter()
@@ -299,9 +301,10 @@ impl Broker {
 }
 
 impl Write {
-    /// The error for the client if the transaction coordinator refused the write or did not respond. As in Kafka, it is
-    /// an error that clients of this version know. With another error they would give up instead of repeating the
-    /// request, or would not start a new epoch after a transaction that took too long.
+    /// The error for the client if the transaction coordinator refused the write or did not
+    /// respond. As in Kafka, it is an error that clients of this version know. With another error
+    /// they would give up instead of repeating the request, or would not start a new epoch after a
+    /// transaction that took too long.
     fn told(&self, error: ErrorCode, version: i16, adds: bool) -> ErrorCode {
         let (is_produce, abortable_version) = match self {
             Write::Produce(_) => (true, PRODUCE_ABORTABLE_VERSION),

@@ -1,4 +1,5 @@
-//! The `range`, `roundrobin` and `cooperative-sticky` assignors, which divide a group's partitions among its members.
+//! The `range`, `roundrobin` and `cooperative-sticky` assignors, which divide a group's partitions
+//! among its members.
 
 use bytes::Bytes;
 
@@ -12,10 +13,11 @@ pub enum Assignor {
     Range,
     /// All partitions of all topics, one after the other, to the members in order of their ids.
     RoundRobin,
-    /// `RoundRobin` under the name that kafkajs gives its default assigner, so that both libraries can be in one group.
+    /// `RoundRobin` under the name that kafkajs gives its default assigner, so that both libraries
+    /// can be in one group.
     KafkaJsRoundRobin,
-    /// Moves only the partitions that an even division needs (KIP-429). A member with no other assignor goes on reading
-    /// during a rebalance.
+    /// Moves only the partitions that an even division needs (KIP-429). A member with no other
+    /// assignor goes on reading during a rebalance.
     CooperativeSticky,
 }
 
@@ -74,8 +76,8 @@ impl Assignor {
         all.into_iter().find(|assignor| assignor.name() == name)
     }
 
-    /// Divides partitions among members. `counts` has the number of partitions of each topic; each member comes with
-    /// its subscription. `owned` has the partitions that members still read.
+    /// Divides partitions among members. `counts` has the number of partitions of each topic; each
+    /// member comes with its subscription. `owned` has the partitions that members still read.
     pub fn assign(
         self,
         members: &SortedMap<String, Vec<TopicName>>,
@@ -134,7 +136,8 @@ impl Assignor {
                     let Some(member) = member.map(|member| names[member]) else {
                         continue;
                     };
-                    // A partition that moves goes to nobody. Its owner gives it up, and starts a second rebalance.
+                    // A partition that moves goes to nobody. Its owner gives it up, and starts a
+                    // second rebalance.
                     if names
                         .iter()
                         .all(|other| *other == member || !owns(other, topic, partition))
@@ -197,14 +200,16 @@ struct Seat<'a> {
     member: Option<usize>,
 }
 
-/// Gives partitions to their least busy subscribers: first the free partitions, then those of the busiest members.
+/// Gives partitions to their least busy subscribers: first the free partitions, then those of the
+/// busiest members.
 fn balance(seats: &mut [Seat<'_>], members: usize, wants: impl Fn(usize, &TopicName) -> bool) {
     let mut loads = vec![0; members];
     seats
         .iter()
         .filter_map(|seat| seat.member)
         .for_each(|member| loads[member] += 1);
-    // Each pass takes one partition from the members that have `level` partitions. The free ones count as the most.
+    // Each pass takes one partition from the members that have `level` partitions. The free ones
+    // count as the most.
     let free = seats.len() + 2;
     for level in (2..=free).rev() {
         for seat in &mut *seats {

@@ -1,8 +1,10 @@
-//! Learns a cluster's brokers from the Metadata responses on somebody else's connection. `npx tabmq pipe` needs this when
-//! it has no login of its own, because it lets pages reach only the cluster's brokers.
+//! Learns a cluster's brokers from the Metadata responses on somebody else's connection.
+//! `npx tabmq pipe` needs this when it has no login of its own, because it lets pages reach only
+//! the cluster's brokers.
 //!
-//! The client is not trusted. It chooses the correlation ids, and could store a record that looks like metadata. So
-//! responses are matched to requests by their order, and the watch ends when that order becomes uncertain.
+//! The client is not trusted. It chooses the correlation ids, and could store a record that looks
+//! like metadata. So responses are matched to requests by their order, and the watch ends when that
+//! order becomes uncertain.
 
 use std::collections::VecDeque;
 
@@ -41,8 +43,8 @@ impl BrokerWatch {
                 self.has_ended = true;
                 return;
             };
-            // Produce may get no response, and after version 0 of the handshake frames have no headers. Fetch is only
-            // costly.
+            // Produce may get no response, and after version 0 of the handshake frames have no
+            // headers. Fetch is only costly.
             self.has_ended = key == ApiKey::Produce as i16
                 || key == ApiKey::Fetch as i16
                 || (key == SaslHandshakeRequest::KEY && version == 0);
@@ -51,7 +53,8 @@ impl BrokerWatch {
         }
     }
 
-    /// Takes bytes of the broker. Returns the hosts and ports of the last Metadata response among them that names any.
+    /// Takes bytes of the broker. Returns the hosts and ports of the last Metadata response among
+    /// them that names any.
     pub fn received(&mut self, mut bytes: &[u8]) -> Option<Vec<(String, i32)>> {
         let mut named = None;
         while !self.has_ended
@@ -91,7 +94,8 @@ impl std::fmt::Debug for FrameStarts {
 }
 
 impl FrameStarts {
-    /// Consumes `bytes` until it has a frame's first `kept` bytes after the length prefix, or all of a shorter frame.
+    /// Consumes `bytes` until it has a frame's first `kept` bytes after the length prefix, or all
+    /// of a shorter frame.
     fn next(&mut self, bytes: &mut &[u8], kept: usize) -> Option<Bytes> {
         let skipped = self.to_skip.min(bytes.len());
         self.to_skip -= skipped;

@@ -1,14 +1,16 @@
-//! The end of a consumer or share consumer. It waits for the host's handlers, and then for the last commit or
-//! acknowledgements and for leaving the group, but not for ever.
+//! The end of a consumer or share consumer. It waits for the host's handlers, and then for the last
+//! commit or acknowledgements and for leaving the group, but not for ever.
 
 use tabmq_base::time::{Duration, Instant};
 
 use super::CallId;
 use super::net::Net;
 
-/// How long the last commit or acknowledgements and leaving the group may take, unless the link is slow.
+/// How long the last commit or acknowledgements and leaving the group may take, unless the link is
+/// slow.
 const LEAVE_WAIT: Duration = Duration::from_secs(5);
-/// The same in round trips: a request in flight, the commit or acknowledgements, leaving, and one to spare.
+/// The same in round trips: a request in flight, the commit or acknowledgements, leaving, and one
+/// to spare.
 const LEAVE_ROUND_TRIPS: u32 = 4;
 
 /// See the file's head.
@@ -35,7 +37,8 @@ impl Closing {
         }
     }
 
-    /// Handlers still work. Leaving the group has its own time after they have finished, or have had their time.
+    /// Handlers still work. Leaving the group has its own time after they have finished, or have
+    /// had their time.
     pub fn handlers_work(&mut self, now: Instant) {
         self.leave_until = now.min(self.handlers_until) + self.leave_wait;
     }

@@ -1,5 +1,5 @@
-//! Finds the coordinator of a group or of a transactional id with FindCoordinator, and again when the broker says that it is
-//! none.
+//! Finds the coordinator of a group or of a transactional id with FindCoordinator, and again when
+//! the broker says that it is none.
 
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::BrokerId;
@@ -11,8 +11,9 @@ use super::{ClientError, NetError, Resource};
 
 /// Up to this version FindCoordinator names a single key.
 const FIND_VERSION_MAX: i16 = 3;
-/// The first request for a coordinator may create the coordinators' topic. tabmq's brokers answer when it exists, but Kafka's
-/// refuse meanwhile. So a client's first pauses are short: the first has this length, and each one adds half, up to `RETRY`.
+/// The first request for a coordinator may create the coordinators' topic. tabmq's brokers answer
+/// when it exists, but Kafka's refuse meanwhile. So a client's first pauses are short: the first
+/// has this length, and each one adds half, up to `RETRY`.
 const TOPIC_MADE: Duration = Duration::from_millis(4);
 
 /// What has a coordinator, with FindCoordinator's `key_type`.

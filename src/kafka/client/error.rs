@@ -27,11 +27,14 @@ pub enum Resource {
 pub(crate) enum Reaction {
     /// Repeats the request until the call's deadline.
     Retry,
-    /// The group has moved on. A member catches up or joins again, and other clients report the error.
+    /// The group has moved on. A member catches up or joins again, and other clients report the
+    /// error.
     Rejoin,
-    /// Reports the error at once. If it concerns one partition's records, a consumer goes on with the others.
+    /// Reports the error at once. If it concerns one partition's records, a consumer goes on with
+    /// the others.
     Report,
-    /// Reports the error at once, and a consumer stops: nothing will work until somebody changes the cluster or the program.
+    /// Reports the error at once, and a consumer stops: nothing will work until somebody changes
+    /// the cluster or the program.
     Stop,
 }
 
@@ -116,7 +119,8 @@ impl ClientError {
         }
     }
 
-    /// The failure as a code with values. A broker's error has Kafka's name as its code, unless the client knows more.
+    /// The failure as a code with values. A broker's error has Kafka's name as its code, unless the
+    /// client knows more.
     pub fn coded(&self) -> Coded {
         let mut coded = self.bare_coded();
         coded
@@ -163,8 +167,8 @@ impl ClientError {
         self
     }
 
-    /// Names the resource of a broker's error, unless the code says that another kind of resource was denied. A group or
-    /// a transactional id becomes a value of `coded`.
+    /// Names the resource of a broker's error, unless the code says that another kind of resource
+    /// was denied. A group or a transactional id becomes a value of `coded`.
     pub(crate) fn about(mut self, resource: Resource) -> Self {
         let denied = match self.code() {
             None => return self,
@@ -247,7 +251,8 @@ impl ClientError {
 }
 
 impl Net {
-    /// The failure of a request without a response. If it is unsupported, the message has the versions.
+    /// The failure of a request without a response. If it is unsupported, the message has the
+    /// versions.
     pub(crate) fn failure(&self, error: &NetError) -> ClientError {
         match error {
             NetError::Unsupported(api) => {
@@ -266,7 +271,8 @@ impl Net {
             .filter(|error| !error.retriable())
     }
 
-    /// Why the brokers will never name the topic's leaders. Other errors of metadata may end when somebody creates it.
+    /// Why the brokers will never name the topic's leaders. Other errors of metadata may end when
+    /// somebody creates it.
     pub(crate) fn topic_refusal(&self, topic: &TopicName) -> Option<ClientError> {
         let error = self
             .topic(topic)?

@@ -1,8 +1,9 @@
-//! The clients: producer, consumer, share consumer, admin and copier. Each is a state machine over `Net` that does no I/O itself. They
-//! speak the Kafka protocol only, so they work with any Kafka broker.
+//! The clients: producer, consumer, share consumer, admin and copier. Each is a state machine over
+//! `Net` that does no I/O itself. They speak the Kafka protocol only, so they work with any Kafka
+//! broker.
 //!
-//! A client takes one `ClientInput` at a time. After each, the host reads `ClientOutput`s until `Wait`. Every call has
-//! a deadline and gets exactly one result.
+//! A client takes one `ClientInput` at a time. After each, the host reads `ClientOutput`s until
+//! `Wait`. Every call has a deadline and gets exactly one result.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
@@ -151,8 +152,8 @@ impl<R, E> Outbox<R, E> {
     }
 }
 
-/// A deadline that has passed but remains waits for something else, such as a connection or metadata. A tick at once
-/// would only spin.
+/// A deadline that has passed but remains waits for something else, such as a connection or
+/// metadata. A tick at once would only spin.
 fn not_before(now: Instant, deadline: Option<Instant>) -> Option<Instant> {
     deadline.map(|at| at.max(now + Duration::from_millis(5)))
 }

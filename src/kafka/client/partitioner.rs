@@ -2,17 +2,18 @@
 
 use tabmq_base::rng::Rng;
 
-/// The sticky partitioner moves on after this many bytes: the default `batch.size` of Java's client. A burst comes back
-/// to each partition many times, so its batches still fill up.
+/// The sticky partitioner moves on after this many bytes: the default `batch.size` of Java's
+/// client. A burst comes back to each partition many times, so its batches still fill up.
 const STICKY_BYTES_MAX: usize = 16 * 1024;
-/// It also moves on after this many records, because a small record can be as much work for a consumer as a large one.
+/// It also moves on after this many records, because a small record can be as much work for a
+/// consumer as a large one.
 const STICKY_RECORDS_MAX: usize = 50;
 
 /// The partitioner for records that name no partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Partitioner {
-    /// With a key: murmur2 of the key, as in Java's client. Without: the same partition until its batch is sent (KIP-480),
-    /// or it has got 50 records or 16 KiB (KIP-794).
+    /// With a key: murmur2 of the key, as in Java's client. Without: the same partition until its
+    /// batch is sent (KIP-480), or it has got 50 records or 16 KiB (KIP-794).
     #[default]
     Sticky,
     /// With a key: murmur2 of the key. Without: the partitions in turn.
@@ -98,7 +99,8 @@ impl Spread {
             self.records >= STICKY_RECORDS_MAX || self.bytes >= STICKY_BYTES_MAX.min(batch_bytes);
     }
 
-    /// Chooses another partition, after the batch of the current one is sent. Turns go on where they are.
+    /// Chooses another partition, after the batch of the current one is sent. Turns go on where
+    /// they are.
     pub fn batch_done(&mut self, how: Partitioner, partition: i32) {
         if how == Partitioner::Sticky && self.current == Some(partition) {
             self.current = None;

@@ -1,8 +1,9 @@
 //! Chooses a partition's leader from the ends of its replicas' logs.
 //!
-//! A *candidate* had every committed record before it restarted. Any one of them may have lost records without knowing
-//! it, so the better of two candidates is complete. Other replicas count only where the candidates fall short: a
-//! replica that was out of sync can have a later epoch and still lack committed records (Raft, figure 8).
+//! A *candidate* had every committed record before it restarted. Any one of them may have lost
+//! records without knowing it, so the better of two candidates is complete. Other replicas count
+//! only where the candidates fall short: a replica that was out of sync can have a later epoch and
+//! still lack committed records (Raft, figure 8).
 
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset};
 
@@ -43,7 +44,8 @@ pub(super) struct Choice {
     pub(super) is_complete: bool,
 }
 
-/// `None` if the election must wait. With `allows_unclean` it does not wait for brokers that are down.
+/// `None` if the election must wait. With `allows_unclean` it does not wait for brokers that are
+/// down.
 pub(super) fn choose(replicas: &[Replica], allows_unclean: bool) -> Option<Choice> {
     let answers = || replicas.iter().filter_map(|replica| replica.end);
     let absent = || replicas.iter().filter(|replica| replica.end.is_none());
@@ -81,7 +83,8 @@ pub(super) fn choose(replicas: &[Replica], allows_unclean: bool) -> Option<Choic
     let same = replicas
         .iter()
         .filter(|replica| replica.end.map(contents) == Some(contents(best)));
-    // Damaged logs may differ in what they lack. Outside the ISR, the others combine their records with the leader's.
+    // Damaged logs may differ in what they lack. Outside the ISR, the others combine their records
+    // with the leader's.
     let count = if best.condition == Condition::Damaged {
         1
     } else {
@@ -123,7 +126,8 @@ fn may_replace(other: &LogEnd, best: &LogEnd) -> bool {
 mod tests {
     use super::*;
 
-    /// `c` marks a candidate. Then `EPOCH:OFFSET` with `!` for damaged or `<` for short, or `down`, or `starting`.
+    /// `c` marks a candidate. Then `EPOCH:OFFSET` with `!` for damaged or `<` for short, or `down`,
+    /// or `starting`.
     fn replica((text, id): (&str, i32)) -> Replica {
         let state = text.trim_start_matches('c');
         let end = state

@@ -1,4 +1,5 @@
-//! Registration, heartbeats, fencing and controlled shutdown of brokers (KIP-631), and UnregisterBroker 0 (KIP-543).
+//! Registration, heartbeats, fencing and controlled shutdown of brokers (KIP-631), and
+//! UnregisterBroker 0 (KIP-543).
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::time::Instant;
@@ -16,8 +17,9 @@ use super::session::Session;
 use super::{Controller, Decision, Moment};
 
 impl Controller {
-    /// Registers a new incarnation of a broker, fenced. An incarnation that is registered already keeps its epoch and
-    /// its session. `log_end` is the offset of the registration's record, which becomes the broker epoch.
+    /// Registers a new incarnation of a broker, fenced. An incarnation that is registered already
+    /// keeps its epoch and its session. `log_end` is the offset of the registration's record, which
+    /// becomes the broker epoch.
     pub fn register_broker(
         &mut self,
         now: Instant,
@@ -27,7 +29,8 @@ impl Controller {
         let id = BrokerId(request.broker_id.0);
         let listener = request.listeners.first();
         let known = self.image.broker(id);
-        // An incarnation that names the session's broker epoch is the same broker, not another with the same id.
+        // An incarnation that names the session's broker epoch is the same broker, not another with
+        // the same id.
         let same = known.is_some_and(|broker| broker.epoch.0 == request.previous_broker_epoch);
         let held = !same
             && self
@@ -55,7 +58,8 @@ impl Controller {
         };
         let mut decision = Decision::default();
         if let Some(broker) = known.filter(|broker| broker.incarnation == request.incarnation_id) {
-            // The broker repeats its registration because it did not get the response. It keeps its leaderships.
+            // The broker repeats its registration because it did not get the response. It keeps its
+            // leaderships.
             let epoch = broker.epoch.0;
             self.heard(now, id);
             decision.response = Some(
@@ -82,8 +86,8 @@ impl Controller {
             fenced: true,
         };
         self.decide(record, &mut decision);
-        // The previous incarnation may have led with records that this one has lost. Other replicas take over, in new
-        // leader epochs.
+        // The previous incarnation may have led with records that this one has lost. Other replicas
+        // take over, in new leader epochs.
         if !mutated(Mutation::KeepLeadershipAcrossRestart) {
             self.leave_partitions(id, leaving, &mut decision);
         }
@@ -96,7 +100,8 @@ impl Controller {
         decision
     }
 
-    /// Renews a broker's session, and unfences the broker or advances its controlled shutdown if it asks for that.
+    /// Renews a broker's session, and unfences the broker or advances its controlled shutdown if it
+    /// asks for that.
     pub fn heartbeat(&mut self, now: Instant, request: &BrokerHeartbeatRequest) -> Decision {
         let id = BrokerId(request.broker_id.0);
         if let Some(error) = self.broker_epoch_error(id, BrokerEpoch(request.broker_epoch)) {
@@ -111,7 +116,8 @@ impl Controller {
         let is_first = self.sessions.get(&id).is_none_or(|session| !session.heard);
         self.heard(now, id);
         let mut decision = Decision::default();
-        // A recovery needs the broker's replicas, which it opens only after the record of its registration.
+        // A recovery needs the broker's replicas, which it opens only after the record of its
+        // registration.
         let caught_up = request.current_metadata_offset
             >= request.broker_epoch + i64::from(!self.recoveries.is_empty());
         let (fenced, stopping) = self.image.broker(id).map_or((true, false), |broker| {
@@ -131,7 +137,8 @@ impl Controller {
             self.join_partitions(id, &mut decision);
         }
         self.recover_partitions(now, &mut decision);
-        // Heartbeats are frequent, so only that of a broker that wants to stop searches all partitions.
+        // Heartbeats are frequent, so only that of a broker that wants to stop searches all
+        // partitions.
         let leads = || {
             self.image
                 .partitions()
@@ -151,8 +158,8 @@ impl Controller {
         decision
     }
 
-    /// Unregisters a broker and takes it out of every ISR. Partitions that still have a replica on it keep it in their
-    /// assignment until they are reassigned or the broker returns.
+    /// Unregisters a broker and takes it out of every ISR. Partitions that still have a replica on
+    /// it keep it in their assignment until they are reassigned or the broker returns.
     pub fn unregister_broker(&mut self, request: &UnregisterBrokerRequest) -> Decision {
         let id = BrokerId(request.broker_id.0);
         let mut decision = Decision::default();

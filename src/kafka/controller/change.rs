@@ -1,12 +1,13 @@
-//! Computes one change of a partition: leader, ISR, reassignment and eligible leader replicas together, as one record
-//! (Kafka's `PartitionChangeBuilder`).
+//! Computes one change of a partition: leader, ISR, reassignment and eligible leader replicas
+//! together, as one record (Kafka's `PartitionChangeBuilder`).
 //!
-//! A new leader must be active, not shutting down, and have every committed record. Replicas with every committed
-//! record are:
+//! A new leader must be active, not shutting down, and have every committed record. Replicas with
+//! every committed record are:
 //!
 //! 1. the ISR;
 //! 2. while the ISR is empty, the eligible leader replicas (ELR);
-//! 3. of the replicas that left these two by a restart (the last known ELR), those with the best log: see `recovery`.
+//! 3. of the replicas that left these two by a restart (the last known ELR), those with the best
+//!    log: see `recovery`.
 //!
 //! Any other replica can become leader only where the topic allows unclean elections.
 
@@ -58,7 +59,8 @@ pub(super) struct Change<'a> {
 }
 
 impl<'a> Change<'a> {
-    /// Starts with the changes that the current state requires. `acceptable` tells whether a broker may become leader.
+    /// Starts with the changes that the current state requires. `acceptable` tells whether a broker
+    /// may become leader.
     pub(super) fn of(
         before: &'a PartitionState,
         rules: Rules,
@@ -95,8 +97,8 @@ impl<'a> Change<'a> {
 
     /// Removes a broker that may have lost records from the ISR and the ELR.
     pub(super) fn without_unclean(mut self, id: BrokerId) -> Self {
-        // The other members may have ended together with it. If one of them became leader, the metadata would say that
-        // this one alone has all records.
+        // The other members may have ended together with it. If one of them became leader, the
+        // metadata would say that this one alone has all records.
         if self.isr.contains(&id)
             && !self
                 .isr
@@ -109,7 +111,8 @@ impl<'a> Change<'a> {
         self.without(id)
     }
 
-    /// Makes the replicas with the best log the ISR. Unless that log `is_complete`, the others will lose records to it.
+    /// Makes the replicas with the best log the ISR. Unless that log `is_complete`, the others will
+    /// lose records to it.
     pub(super) fn recovered(mut self, isr: Vec<BrokerId>, is_complete: bool) -> Self {
         self.isr = isr;
         if !is_complete {
@@ -159,8 +162,8 @@ impl<'a> Change<'a> {
         }
         self.keep_last_known(elected);
         if self.meets_min_isr() || unclean || (!has_elr && elected.is_some()) {
-            // A new leader may have fewer records than the old one, so the followers must compare their logs with it in
-            // a new epoch.
+            // A new leader may have fewer records than the old one, so the followers must compare
+            // their logs with it in a new epoch.
             self.elr.clear();
             self.last_known_elr.clear();
         }
@@ -169,7 +172,8 @@ impl<'a> Change<'a> {
             change.leader = Some(before.leader);
         }
         let changed = |now: Vec<BrokerId>, then: &[BrokerId]| (now != then).then_some(now);
-        // Without ELR the last in-sync replica stays in the ISR, because it alone has every committed record.
+        // Without ELR the last in-sync replica stays in the ISR, because it alone has every
+        // committed record.
         if !self.isr.is_empty() || self.rules.elr {
             change.isr = changed(self.isr, &before.isr);
         }
@@ -181,8 +185,9 @@ impl<'a> Change<'a> {
         change
     }
 
-    /// Completes a reassignment when the added replicas are in sync (KIP-455). If the partition is left with fewer replicas,
-    /// all of them must be in sync. (`PartitionReassignmentReplicas.maybeCompleteReassignment` since Kafka 4.3.)
+    /// Completes a reassignment when the added replicas are in sync (KIP-455). If the partition is
+    /// left with fewer replicas, all of them must be in sync.
+    /// (`PartitionReassignmentReplicas.maybeCompleteReassignment` since Kafka 4.3.)
     fn complete_reassignment(&mut self) {
         if self.removing.is_empty() && self.adding.is_empty() {
             return;
@@ -206,8 +211,8 @@ impl<'a> Change<'a> {
         self.adding.clear();
     }
 
-    /// Replicas that leave the ISR when it falls below `min.insync.replicas` become eligible, unless they may have lost
-    /// records.
+    /// Replicas that leave the ISR when it falls below `min.insync.replicas` become eligible,
+    /// unless they may have lost records.
     fn keep_eligible(&mut self) {
         if !self.rules.elr || self.meets_min_isr() {
             self.elr.clear();
@@ -276,7 +281,8 @@ impl<'a> Change<'a> {
         self.sessions.get(&id).is_some_and(|session| session.heard)
     }
 
-    /// Notes the last leader when the ISR becomes empty, and each replica that would be eligible if it had not restarted.
+    /// Notes the last leader when the ISR becomes empty, and each replica that would be eligible if
+    /// it had not restarted.
     fn keep_last_known(&mut self, elected: Option<BrokerId>) {
         let before = self.before;
         let last_leader = before

@@ -1,9 +1,10 @@
-//! IncrementalAlterConfigs 0-1 (KIP-339) sets and unsets configs of topics, brokers, groups and client metrics, and
-//! adds items to lists or removes them. AlterConfigs 0-2, the older API, also unsets every config that the request does
-//! not name.
+//! IncrementalAlterConfigs 0-1 (KIP-339) sets and unsets configs of topics, brokers, groups and
+//! client metrics, and adds items to lists or removes them. AlterConfigs 0-2, the older API, also
+//! unsets every config that the request does not name.
 //!
-//! The changes of one resource are all made or all refused, with Kafka's errors: INVALID_REQUEST for an invalid request
-//! or a broker config that can't change, INVALID_CONFIG for an invalid value.
+//! The changes of one resource are all made or all refused, with Kafka's errors: INVALID_REQUEST
+//! for an invalid request or a broker config that can't change, INVALID_CONFIG for an invalid
+//! value.
 
 use tabmq_base::config::{
     BrokerConfig, ConfigError, Kind, check_client_metrics, check_group_configs,
@@ -278,7 +279,8 @@ impl Controller {
         }
     }
 
-    /// With eligible leader replicas (KIP-966), all brokers must have the same `min.insync.replicas`.
+    /// With eligible leader replicas (KIP-966), all brokers must have the same
+    /// `min.insync.replicas`.
     fn check_min_isr(
         &self,
         broker: Option<BrokerId>,

@@ -5,8 +5,9 @@
 //! | UserScramCredentialRecord | 11 | name, mechanism (int8), salt, stored key, server key, iterations (int32) |
 //! | RemoveUserScramCredentialRecord | 22 | name, mechanism (int8) |
 //!
-//! A removal with the empty tagged field `CONFIGURED_TAG` also hides the credential that the user's configured password
-//! would give. It stays in the image and its snapshots. Kafka's tools skip the field.
+//! A removal with the empty tagged field `CONFIGURED_TAG` also hides the credential that the user's
+//! configured password would give. It stays in the image and its snapshots. Kafka's tools skip the
+//! field.
 
 use bytes::Bytes;
 

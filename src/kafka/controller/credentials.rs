@@ -23,8 +23,8 @@ const SALT_BYTES_MAX: usize = 1024;
 const RESET_RECORDS_MAX: usize = 2000;
 
 impl Controller {
-    /// Creates, replaces and deletes credentials. Returns the records to append, and the response for when they are
-    /// committed.
+    /// Creates, replaces and deletes credentials. Returns the records to append, and the response
+    /// for when they are committed.
     pub fn alter_credentials(
         &mut self,
         request: &AlterUserScramCredentialsRequest,
@@ -73,7 +73,8 @@ impl Controller {
         )
     }
 
-    /// Returns records that undo stored changes, so that only the configured users remain. Call it until there are none.
+    /// Returns records that undo stored changes, so that only the configured users remain. Call it
+    /// until there are none.
     pub fn reset_credentials(&mut self) -> Vec<CredentialRecord> {
         let stored = self.image.credential_records().take(RESET_RECORDS_MAX);
         let records: Vec<_> = stored

@@ -17,7 +17,8 @@ const PREFERRED: i8 = 0;
 const UNCLEAN: i8 = 1;
 
 impl Controller {
-    /// Elects leaders. A request without partitions means all; the response then omits those that needed no election.
+    /// Elects leaders. A request without partitions means all; the response then omits those that
+    /// needed no election.
     pub fn elect_leaders(&mut self, request: &ElectLeadersRequest) -> Decision {
         let mut decision = Decision::default();
         let election = match request.election_type {
@@ -124,8 +125,8 @@ impl Controller {
         Ok(())
     }
 
-    /// Elects the preferred leader of every partition that has another leader, where possible, unless that broker's
-    /// imbalance is within `leader.imbalance.per.broker.percentage`.
+    /// Elects the preferred leader of every partition that has another leader, where possible,
+    /// unless that broker's imbalance is within `leader.imbalance.per.broker.percentage`.
     pub(super) fn balance_leaders(&mut self, decision: &mut Decision) {
         let allowed = self.config.leader_imbalance_per_broker_percentage();
         let mut excess: SortedMap<BrokerId, i64> = SortedMap::new();

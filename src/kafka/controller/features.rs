@@ -1,4 +1,5 @@
-//! UpdateFeatures 0-2 (KIP-584): the feature levels in force for the whole cluster, kept in the metadata log.
+//! UpdateFeatures 0-2 (KIP-584): the feature levels in force for the whole cluster, kept in the
+//! metadata log.
 
 use tabmq_protocol::Serve;
 use tabmq_protocol::messages::update_features_request::FeatureUpdateKey;
@@ -15,7 +16,8 @@ pub const ELR_FEATURE: &str = "eligible.leader.replicas.version";
 const TRANSACTION_VERSION: &str = "transaction.version";
 /// `group.version`: 1 if the new consumer protocol is served (KIP-848).
 pub const GROUP_VERSION: &str = "group.version";
-/// `share.version`: 1 if share groups are served (KIP-932), 2 if they may have dead letters (KIP-1191).
+/// `share.version`: 1 if share groups are served (KIP-932), 2 if they may have dead letters
+/// (KIP-1191).
 pub const SHARE_VERSION: &str = "share.version";
 /// `metadata.version`: the schemas of the metadata log's records.
 const METADATA_VERSION: &str = "metadata.version";
@@ -60,8 +62,9 @@ pub const FEATURES: [Feature; 5] = [
     },
 ];
 
-/// Voters that join and leave (KIP-853). The metadata log has no FeatureLevelRecord for it: every cluster supports it
-/// from its first broker on, and the VotersRecord in the log shows that it is in force.
+/// Voters that join and leave (KIP-853). The metadata log has no FeatureLevelRecord for it: every
+/// cluster supports it from its first broker on, and the VotersRecord in the log shows that it is
+/// in force.
 pub const KRAFT_FEATURE: Feature = Feature {
     name: "kraft.version",
     min: 0,
@@ -74,12 +77,12 @@ const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
 impl Controller {
-    /// Gives each feature that never had a level its highest one: all features in a new cluster, and the newer ones in a
-    /// cluster of an older build. Kafka leaves that to an operator, who knows when all brokers are upgraded; here they
-    /// always have the same build.
+    /// Gives each feature that never had a level its highest one: all features in a new cluster,
+    /// and the newer ones in a cluster of an older build. Kafka leaves that to an operator, who
+    /// knows when all brokers are upgraded; here they always have the same build.
     pub(super) fn begin_features(&mut self, decision: &mut Decision) {
-        // These two came together. So a cluster with a metadata version only has turned the other one off, and an older
-        // build has left that out of a snapshot.
+        // These two came together. So a cluster with a metadata version only has turned the other
+        // one off, and an older build has left that out of a snapshot.
         let had_elr = self.image.feature(METADATA_VERSION) > 0;
         for Feature { name, max, .. } in FEATURES {
             let was_set = self.image.has_feature_level(name) || (name == ELR_FEATURE && had_elr);

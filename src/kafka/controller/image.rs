@@ -1,5 +1,5 @@
-//! The metadata image: the cluster's metadata as one value, built by replaying records. Every broker has one; the
-//! controller bases its decisions on its own.
+//! The metadata image: the cluster's metadata as one value, built by replaying records. Every
+//! broker has one; the controller bases its decisions on its own.
 
 use tabmq_base::config::InternalTopic;
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -102,7 +102,8 @@ pub(super) fn configs_bytes(resource: &Resource, configs: &SortedMap<String, Str
     })
 }
 
-/// Two topic names collide if they differ only in `.` and `_`, because Kafka's metrics have the same name for both.
+/// Two topic names collide if they differ only in `.` and `_`, because Kafka's metrics have the
+/// same name for both.
 fn collision_key(name: &TopicName) -> String {
     name.as_str().replace('.', "_")
 }

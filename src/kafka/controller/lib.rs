@@ -50,8 +50,8 @@ pub use recovery::needs_recovery;
 use session::Session;
 pub use tabmq_base::types::check_topic_name;
 
-/// A decision of the controller: records to append, a response, and events. The response and the events are sent when
-/// the records are committed.
+/// A decision of the controller: records to append, a response, and events. The response and the
+/// events are sent when the records are committed.
 #[derive(Debug, Default, PartialEq)]
 pub struct Decision {
     /// The records, which are appended as one batch.
@@ -109,9 +109,10 @@ impl Controller {
         }
     }
 
-    /// Becomes the active controller, on the committed image. Every unfenced broker gets a whole new session, as in
-    /// Kafka: heartbeats are not in the metadata log, so only the previous controller knew when the last one came. A
-    /// broker that dies together with that controller is therefore fenced later, by the time of the election.
+    /// Becomes the active controller, on the committed image. Every unfenced broker gets a whole
+    /// new session, as in Kafka: heartbeats are not in the metadata log, so only the previous
+    /// controller knew when the last one came. A broker that dies together with that controller is
+    /// therefore fenced later, by the time of the election.
     pub fn activate(&mut self, now: Instant, image: MetadataImage) {
         let timeout = self.config.broker_session_timeout();
         self.sessions = image
@@ -141,7 +142,8 @@ impl Controller {
             })
             .collect();
         self.begins = true;
-        // The previous controller may have ended after it changed configs, but before it applied them to the topics.
+        // The previous controller may have ended after it changed configs, but before it applied
+        // them to the topics.
         self.follows_configs = !image.is_empty();
         self.image = image;
         self.balance_at = self
@@ -161,7 +163,8 @@ impl Controller {
         self.mutations.clear();
     }
 
-    /// Extends all sessions by the length of a pause, during which this controller received no heartbeats.
+    /// Extends all sessions by the length of a pause, during which this controller received no
+    /// heartbeats.
     pub fn time_jumped(&mut self, late: Duration) {
         for session in self.sessions.values_mut() {
             session.ends_at = session.ends_at + late;
@@ -234,7 +237,8 @@ impl Controller {
         self.decide_election(record, unclean, decision);
     }
 
-    /// As `decide`, where the caller knows whether the record's new leader may lack committed records.
+    /// As `decide`, where the caller knows whether the record's new leader may lack committed
+    /// records.
     fn decide_election(&mut self, record: MetadataRecord, unclean: bool, decision: &mut Decision) {
         let mut changes = Changes::default();
         self.image.replay(&record, &mut changes);
@@ -253,7 +257,8 @@ impl Controller {
         decision.records.push(record);
     }
 
-    /// True if the record elects a leader that was neither in sync nor eligible. Call it before the record is replayed.
+    /// True if the record elects a leader that was neither in sync nor eligible. Call it before the
+    /// record is replayed.
     fn elects_uncleanly(&self, record: &MetadataRecord) -> bool {
         let MetadataRecord::PartitionChange {
             topic,

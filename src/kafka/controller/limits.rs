@@ -1,6 +1,8 @@
-//! How large the metadata may grow. Every broker has all of it in memory, and all logs are on one machine.
+//! How large the metadata may grow. Every broker has all of it in memory, and all logs are on one
+//! machine.
 //!
-//! The limits apply to growth only, so a stored cluster that is above one still opens, and can shrink.
+//! The limits apply to growth only, so a stored cluster that is above one still opens, and can
+//! shrink.
 
 use tabmq_base::config::InternalTopic;
 use tabmq_base::time::Duration;
@@ -14,8 +16,8 @@ pub(super) type Refusal = (ErrorCode, String);
 
 /// The most topics of a cluster, without the internal ones.
 const TOPICS_MAX: usize = 20_000;
-/// The most replicas of all partitions of a cluster, without those of internal topics. Each is a log, and each fetch of a
-/// follower visits all the replicas that it has of that leader.
+/// The most replicas of all partitions of a cluster, without those of internal topics. Each is a
+/// log, and each fetch of a follower visits all the replicas that it has of that leader.
 const REPLICAS_MAX: usize = 60_000;
 /// The most partitions of a topic.
 const TOPIC_PARTITIONS_MAX: usize = 10_000;
@@ -25,7 +27,8 @@ const REQUEST_PARTITIONS_MAX: usize = 10_000;
 const VALUE_BYTES_MAX: usize = i16::MAX as usize;
 /// The most configs of a resource. Only brokers accept unknown names, and can have that many.
 const CONFIGS_MAX: usize = 1000;
-/// The most bytes of all configs, quotas and credentials. With them, a snapshot of a full cluster stays below the quorum's limit.
+/// The most bytes of all configs, quotas and credentials. With them, a snapshot of a full cluster
+/// stays below the quorum's limit.
 const SETTINGS_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// See `session_grace`.
@@ -66,8 +69,9 @@ pub(super) fn check_config_count(before: usize, after: usize) -> Result<(), Refu
 }
 
 impl MetadataImage {
-    /// How long after the end of its session a broker is fenced. A broker sends no heartbeat while it applies a change of
-    /// all its replicas. Fencing it for that would cause the next such change.
+    /// How long after the end of its session a broker is fenced. A broker sends no heartbeat while
+    /// it applies a change of all its replicas. Fencing it for that would cause the next such
+    /// change.
     pub(super) fn session_grace(&self) -> Duration {
         GRACE_PER_1000_REPLICAS * (self.sizes().replicas / 1000) as u32
     }

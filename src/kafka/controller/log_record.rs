@@ -1,4 +1,5 @@
-//! Any record of `__cluster_metadata`. `MetadataRecord` is released and can't grow, so newer types are listed here.
+//! Any record of `__cluster_metadata`. `MetadataRecord` is released and can't grow, so newer types
+//! are listed here.
 
 use bytes::Bytes;
 

@@ -1,9 +1,11 @@
-//! The quota `controller_mutation_rate`: how many partitions a client may create and delete per second (KIP-599).
+//! The quota `controller_mutation_rate`: how many partitions a client may create and delete per
+//! second (KIP-599).
 //!
-//! Each client has a token bucket. It fills at the rate of the quota, up to eleven seconds' worth, and each created or deleted
-//! partition takes a token. A topic is created or deleted if the bucket is not below zero, even if the topic has more
-//! partitions than there are tokens. While the bucket is below zero, requests fail with THROTTLING_QUOTA_EXCEEDED. In
-//! versions without this error they succeed, and the client is throttled until the bucket is at zero again.
+//! Each client has a token bucket. It fills at the rate of the quota, up to eleven seconds' worth,
+//! and each created or deleted partition takes a token. A topic is created or deleted if the bucket
+//! is not below zero, even if the topic has more partitions than there are tokens. While the bucket
+//! is below zero, requests fail with THROTTLING_QUOTA_EXCEEDED. In versions without this error they
+//! succeed, and the client is throttled until the bucket is at zero again.
 
 use tabmq_base::time::{Duration, Instant};
 use tabmq_protocol::ErrorCode;
@@ -33,7 +35,8 @@ impl Bucket {
         self.filled_at = now;
     }
 
-    /// Time until the bucket is at zero again. Rounded up, so that the client's next request succeeds.
+    /// Time until the bucket is at zero again. Rounded up, so that the client's next request
+    /// succeeds.
     fn debt(&self, rate: f64) -> Duration {
         match self.tokens < 0.0 {
             true => Duration::from_millis((-self.tokens / rate * 1000.0) as u64 + 1),
@@ -46,7 +49,8 @@ impl Bucket {
 #[derive(Debug, Default)]
 pub(super) struct Allowance {
     now: Instant,
-    /// The key of the bucket, and its rate in partitions per second. `None` if the client has no quota.
+    /// The key of the bucket, and its rate in partitions per second. `None` if the client has no
+    /// quota.
     bucket: Option<(QuotaEntity, f64)>,
     is_strict: bool,
     throttled: Duration,
@@ -60,8 +64,8 @@ impl Allowance {
 }
 
 impl Controller {
-    /// The quota of the client that sent a request. `strict_since` is the API's first version with the error
-    /// THROTTLING_QUOTA_EXCEEDED.
+    /// The quota of the client that sent a request. `strict_since` is the API's first version with
+    /// the error THROTTLING_QUOTA_EXCEEDED.
     pub(super) fn allowance(&self, user: &str, asked: &Moment, strict_since: i16) -> Allowance {
         let client_id = asked.client_id.as_deref();
         let bucket =

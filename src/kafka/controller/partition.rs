@@ -5,7 +5,8 @@ use tabmq_base::types::{BrokerId, LeaderEpoch, PartitionEpoch};
 /// One partition.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct PartitionState {
-    /// The replicas, preferred leader first. During a reassignment: the target replicas, followed by those to be removed.
+    /// The replicas, preferred leader first. During a reassignment: the target replicas, followed
+    /// by those to be removed.
     pub replicas: Vec<BrokerId>,
     /// Replicas that the reassignment removes.
     pub removing: Vec<BrokerId>,
@@ -13,11 +14,12 @@ pub struct PartitionState {
     pub adding: Vec<BrokerId>,
     /// The in-sync replicas.
     pub isr: Vec<BrokerId>,
-    /// The eligible leader replicas (KIP-966): those that left the ISR when it fell below `min.insync.replicas`.
-    /// Nothing was committed since, so they have every committed record and may lead while the ISR is empty.
+    /// The eligible leader replicas (KIP-966): those that left the ISR when it fell below
+    /// `min.insync.replicas`. Nothing was committed since, so they have every committed record and
+    /// may lead while the ISR is empty.
     pub elr: Vec<BrokerId>,
-    /// The last known ELR (KIP-966): replicas that would be eligible if they had not restarted, and the last leader of a
-    /// partition that has none.
+    /// The last known ELR (KIP-966): replicas that would be eligible if they had not restarted, and
+    /// the last leader of a partition that has none.
     pub last_known_elr: Vec<BrokerId>,
     /// The leader; `None` while no replica may lead.
     pub leader: Option<BrokerId>,
@@ -32,7 +34,8 @@ pub struct PartitionState {
 pub struct PartitionChange {
     /// The new ISR.
     pub isr: Option<Vec<BrokerId>>,
-    /// The new leader, or `Some(None)` for no leader. It raises the leader epoch even if the leader is the same.
+    /// The new leader, or `Some(None)` for no leader. It raises the leader epoch even if the leader
+    /// is the same.
     pub leader: Option<Option<BrokerId>>,
     /// The new replicas.
     pub replicas: Option<Vec<BrokerId>>,

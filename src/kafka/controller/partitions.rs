@@ -1,5 +1,5 @@
-//! Leaders and in-sync replicas of partitions. Only the controller elects leaders. Leaders request changes of their ISR
-//! with AlterPartition (KIP-497).
+//! Leaders and in-sync replicas of partitions. Only the controller elects leaders. Leaders request
+//! changes of their ISR with AlterPartition (KIP-497).
 
 use tabmq_base::config::topic_value;
 use tabmq_base::mutation::{Mutation, mutated};
@@ -22,16 +22,17 @@ use super::{Controller, Decision, Moment};
 pub(super) enum Leaving {
     /// It has all its records, and becomes eligible.
     Intact,
-    /// It has restarted after a clean shutdown that the controller did not see. Its storage may have changed meanwhile,
-    /// so its logs are compared with other replicas where there are any.
+    /// It has restarted after a clean shutdown that the controller did not see. Its storage may
+    /// have changed meanwhile, so its logs are compared with other replicas where there are any.
     Halted,
     /// It may have lost records.
     Unclean,
 }
 
 impl Controller {
-    /// Removes an inactive broker from every ISR and leadership. Without ELR, the last in-sync replica stays in the
-    /// ISR, because it alone has every acknowledged record; the partition then has no leader.
+    /// Removes an inactive broker from every ISR and leadership. Without ELR, the last in-sync
+    /// replica stays in the ISR, because it alone has every acknowledged record; the partition then
+    /// has no leader.
     pub(super) fn leave_partitions(&mut self, id: BrokerId, how: Leaving, decision: &mut Decision) {
         let concerned = |state: &PartitionState| {
             state.isr.contains(&id)
@@ -231,7 +232,8 @@ impl Controller {
         };
         match () {
             () if mutated(Mutation::AcceptStaleIsr) => None,
-            // The leader names a later epoch than this controller knows, so this controller is out of date.
+            // The leader names a later epoch than this controller knows, so this controller is out
+            // of date.
             () if asked.leader_epoch > state.leader_epoch.0 => Some(ErrorCode::NotController),
             () if asked.partition_epoch > state.partition_epoch.0 => Some(ErrorCode::NotController),
             () if asked.leader_epoch < state.leader_epoch.0 => Some(ErrorCode::FencedLeaderEpoch),

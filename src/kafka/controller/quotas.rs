@@ -1,5 +1,5 @@
-//! AlterClientQuotas 0-1 (KIP-546): limits on how much clients may use each broker. The brokers apply them: see
-//! `broker::quotas`.
+//! AlterClientQuotas 0-1 (KIP-546): limits on how much clients may use each broker. The brokers
+//! apply them: see `broker::quotas`.
 
 use tabmq_base::sorted::{SortedMap, SortedSet, sort_short};
 use tabmq_protocol::messages::alter_client_quotas_request::EntryData;
@@ -12,8 +12,8 @@ use super::limits::Refusal;
 use super::record::MetadataRecord;
 use super::{Controller, Decision, MetadataImage, Moment};
 
-/// The clients that a quota applies to: a name for each type (`user`, `client-id` or `ip`). `None` as the name means
-/// the default, for all clients without a quota for their own name.
+/// The clients that a quota applies to: a name for each type (`user`, `client-id` or `ip`). `None`
+/// as the name means the default, for all clients without a quota for their own name.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct QuotaEntity(pub(super) Vec<(String, Option<String>)>);
 
@@ -71,9 +71,9 @@ impl MetadataImage {
         self.quota_of_user(ANONYMOUS, client_id, key)
     }
 
-    /// The value of the quota `key` that applies to a client, and the entity whose rate counts. The most specific quota
-    /// applies: that of the user and client id, of the user, of the client id; for each of them the one with the name before
-    /// the default.
+    /// The value of the quota `key` that applies to a client, and the entity whose rate counts. The
+    /// most specific quota applies: that of the user and client id, of the user, of the client id;
+    /// for each of them the one with the name before the default.
     pub fn quota_of_user(
         &self,
         user: &str,

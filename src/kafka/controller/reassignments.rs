@@ -1,10 +1,10 @@
-//! AlterPartitionReassignments 0-1 and ListPartitionReassignments 0 (KIP-455): partitions move to other replicas while
-//! clients read and write them.
+//! AlterPartitionReassignments 0-1 and ListPartitionReassignments 0 (KIP-455): partitions move to
+//! other replicas while clients read and write them.
 //!
-//! During a reassignment the replicas are the targets, followed by those to be removed. New replicas fetch from the
-//! leader like any follower. When all targets are in the ISR, one record removes the others (`change`). It raises the
-//! leader epoch, and elects a new leader if the old one is removed. Cancelling a reassignment removes the added
-//! replicas.
+//! During a reassignment the replicas are the targets, followed by those to be removed. New
+//! replicas fetch from the leader like any follower. When all targets are in the ISR, one record
+//! removes the others (`change`). It raises the leader epoch, and elects a new leader if the old
+//! one is removed. Cancelling a reassignment removes the added replicas.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::{BrokerId, PartitionIndex, TopicName};
@@ -160,7 +160,8 @@ fn begin(state: &PartitionState, target: Vec<BrokerId>, change: &mut Change<'_>)
     let original = |id: &BrokerId| state.replicas.contains(id) && !state.adding.contains(id);
     change.adding = target.iter().copied().filter(|id| !original(id)).collect();
     change.replicas = target;
-    // An earlier reassignment may have been adding replicas that are not in the new target. They are removed at once.
+    // An earlier reassignment may have been adding replicas that are not in the new target. They
+    // are removed at once.
     let dropped = |id: &BrokerId| state.adding.contains(id);
     let stays = |id: &BrokerId| !dropped(id) || !change.removing.contains(id);
     let isr: Vec<BrokerId> = change.isr.iter().copied().filter(stays).collect();
@@ -171,8 +172,8 @@ fn begin(state: &PartitionState, target: Vec<BrokerId>, change: &mut Change<'_>)
     change.replicas.extend(&change.removing);
 }
 
-/// Restores the replicas from before the reassignment. If only added replicas are in sync, cancelling would elect a
-/// leader that lacks committed records.
+/// Restores the replicas from before the reassignment. If only added replicas are in sync,
+/// cancelling would elect a leader that lacks committed records.
 fn cancel(state: &PartitionState, change: &mut Change<'_>) -> Result<(), Refusal> {
     if !state.is_reassigning() {
         let message = "No partition reassignment is in progress.".to_owned();

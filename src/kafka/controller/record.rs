@@ -1,6 +1,6 @@
-//! The records of `__cluster_metadata`, in the schemas of Kafka's `metadata` module, so that Kafka's own tools can read
-//! the log. A record's value has the frame version (1), the type and the version, each an unsigned varint, and then the
-//! fields in Kafka's flexible encoding.
+//! The records of `__cluster_metadata`, in the schemas of Kafka's `metadata` module, so that
+//! Kafka's own tools can read the log. A record's value has the frame version (1), the type and the
+//! version, each an unsigned varint, and then the fields in Kafka's flexible encoding.
 
 use bytes::Bytes;
 

@@ -1,9 +1,10 @@
-//! Unclean recovery (KIP-966): elects the leader of a partition whose in-sync replicas have all restarted, by comparing
-//! their logs. `best_log` has the rules of the comparison.
+//! Unclean recovery (KIP-966): elects the leader of a partition whose in-sync replicas have all
+//! restarted, by comparing their logs. `best_log` has the rules of the comparison.
 //!
-//! Heartbeats drive it. When one arrives, the controller asks that broker where its logs end, and elects the leaders
-//! for which it has enough answers. Kafka has no released request for this, so the question is an OffsetForLeaderEpoch
-//! for the current epoch, which any replica answers if a broker asks.
+//! Heartbeats drive it. When one arrives, the controller asks that broker where its logs end, and
+//! elects the leaders for which it has enough answers. Kafka has no released request for this, so
+//! the question is an OffsetForLeaderEpoch for the current epoch, which any replica answers if a
+//! broker asks.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};

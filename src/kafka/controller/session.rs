@@ -7,6 +7,7 @@ use tabmq_base::time::Instant;
 pub(super) struct Session {
     /// The controller fences the broker at this time if no heartbeat arrives before.
     pub(super) ends_at: Instant,
-    /// True once a heartbeat has reached this controller. Until then a new incarnation may replace the broker at once.
+    /// True once a heartbeat has reached this controller. Until then a new incarnation may replace
+    /// the broker at once.
     pub(super) heard: bool,
 }

@@ -1,4 +1,5 @@
-//! Converts an image into the records of a snapshot, and compares two images for a broker that replays a snapshot.
+//! Converts an image into the records of a snapshot, and compares two images for a broker that
+//! replays a snapshot.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::types::{BrokerEpoch, BrokerId, ProducerId};
@@ -6,11 +7,13 @@ use tabmq_base::types::{BrokerEpoch, BrokerId, ProducerId};
 use super::image::{BrokerRegistration, Changes, MetadataImage};
 use super::record::{MetadataRecord, Resource};
 
-/// Stands for no broker: as in Kafka, a snapshot does not record which broker got the last producer ids.
+/// Stands for no broker: as in Kafka, a snapshot does not record which broker got the last producer
+/// ids.
 const NOBODY: (BrokerId, BrokerEpoch) = (BrokerId(-1), BrokerEpoch(-1));
 
 impl MetadataImage {
-    /// The records that build this image from an empty one, except for its credentials. See [`Self::log_records`].
+    /// The records that build this image from an empty one, except for its credentials. See
+    /// [`Self::log_records`].
     pub fn records(&self) -> Vec<MetadataRecord> {
         let feature = |(name, level): (&String, &i16)| {
             let (name, level) = (name.clone(), *level);

@@ -1,5 +1,5 @@
-//! Coordinators. Each keeps its state in an internal topic. A broker coordinates the groups whose partition of that
-//! topic it leads.
+//! Coordinators. Each keeps its state in an internal topic. A broker coordinates the groups whose
+//! partition of that topic it leads.
 //!
 //! | folder | contents |
 //! |---|---|

@@ -1,6 +1,6 @@
-//! The outputs of a broker's parts (quorum, replicas, coordinators and others): requests, replies, storage operations
-//! and events. The parts add to one `Effects` during a turn; the broker carries it out at the end. Parts don't know
-//! about connections.
+//! The outputs of a broker's parts (quorum, replicas, coordinators and others): requests, replies,
+//! storage operations and events. The parts add to one `Effects` during a turn; the broker carries
+//! it out at the end. Parts don't know about connections.
 
 use std::collections::VecDeque;
 
@@ -58,8 +58,8 @@ pub enum StorageUser {
     Lifecycle,
 }
 
-/// The purpose of a connection between two brokers. Responses have the order of the requests, so requests that may wait
-/// long (fetches) have their own connections.
+/// The purpose of a connection between two brokers. Responses have the order of the requests, so
+/// requests that may wait long (fetches) have their own connections.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Lane {
     /// Vote, BeginQuorumEpoch, EndQuorumEpoch.
@@ -76,7 +76,8 @@ pub enum Lane {
     Verify,
     /// Transaction coordinator to partition leader: WriteTxnMarkers.
     Markers,
-    /// Partition leader to share coordinator and group coordinator: the state of share groups (KIP-932).
+    /// Partition leader to share coordinator and group coordinator: the state of share groups
+    /// (KIP-932).
     Shares,
     /// Partition leader to partition leader: dead letters of share groups (KIP-1191).
     DeadLetters,
@@ -133,7 +134,8 @@ pub struct Effects {
     next_request: u64,
     skew: Skew,
     highest_skew: Skew,
-    /// The codes of the events' reasons. They are no fields of the events, whose patterns programs have written out.
+    /// The codes of the events' reasons. They are no fields of the events, whose patterns programs
+    /// have written out.
     codes: SortedMap<String, Coded>,
     /// Requests to send to peers.
     pub requests: VecDeque<PeerRequest>,
@@ -223,7 +225,8 @@ impl Effects {
         self.events.push_back(event);
     }
 
-    /// Emits an event that is made from the sentence of its reason, and keeps the code for [`Effects::code_of`].
+    /// Emits an event that is made from the sentence of its reason, and keeps the code for
+    /// [`Effects::code_of`].
     pub fn event_because(&mut self, coded: Coded, event: impl FnOnce(String) -> ClusterEvent) {
         self.events.push_back(event(coded.text.clone()));
         self.codes.insert(coded.text.clone(), coded);
@@ -275,7 +278,8 @@ impl Dated for Turn<'_> {
     }
 }
 
-/// The date, had the clock never been set back. Records that were on their way at that moment have such timestamps.
+/// The date, had the clock never been set back. Records that were on their way at that moment have
+/// such timestamps.
 pub fn latest_date(turn: &Turn<'_>) -> Instant {
     turn.fx.highest_skew.date(turn.now)
 }

@@ -31,8 +31,8 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Vec<EpochStart>, (usize, Fault)> {
         Ok(text) => text,
         Err(error) => return wrong(error.valid_up_to(), "not text"),
     };
-    // Every line must have a line end, also the last one: otherwise a number that was cut off would be read as a
-    // smaller number.
+    // Every line must have a line end, also the last one: otherwise a number that was cut off would
+    // be read as a smaller number.
     let mut at = 0;
     let mut lines = text.split_inclusive('\n').map(|line| {
         let start = at;

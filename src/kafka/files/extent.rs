@@ -47,8 +47,9 @@ impl MissingSegment {
 }
 
 impl Extent {
-    /// `logs` are the checked files in order, each with the offset in its name. Without a `checkpoint` they count as a choice
-    /// of segments, so none is missing. `is_dense` is true if the topic's configs say that it is not compacted.
+    /// `logs` are the checked files in order, each with the offset in its name. Without a
+    /// `checkpoint` they count as a choice of segments, so none is missing. `is_dense` is true if
+    /// the topic's configs say that it is not compacted.
     pub fn of(
         logs: &[(Offset, impl LogFile)],
         checkpoint: Option<&[u8]>,
@@ -58,7 +59,8 @@ impl Extent {
         let (mut end, mut first_end, mut bytes, mut newest) = (start, None, 0, -1);
         let (mut latest, mut gap, mut is_compacted) = (None, None, false);
         for (index, (base, log)) in logs.iter().enumerate() {
-            // Compaction, too, may leave a gap between segments. But it leaves no record without a key before the gap.
+            // Compaction, too, may leave a gap between segments. But it leaves no record without a
+            // key before the gap.
             if gap.is_none() && *base > end && (is_dense || latest.clone().is_some_and(lacks_key)) {
                 gap = Some(MissingSegment {
                     before: Some(index),

@@ -42,7 +42,8 @@ pub enum Fault {
     },
     /// A batch is damaged.
     Batch(BatchError),
-    /// A batch begins below the end of the one before or below the offset in the file's name, or its offsets are too large.
+    /// A batch begins below the end of the one before or below the offset in the file's name, or
+    /// its offsets are too large.
     OffsetNotAscending {
         /// The base offset of the batch.
         base: Offset,
@@ -64,7 +65,8 @@ pub enum Fault {
     EntryCut,
     /// An entry is not above the one before.
     EntryNotAscending,
-    /// An entry does not fit the log: there is no batch at its position, or the batch has another offset or timestamp.
+    /// An entry does not fit the log: there is no batch at its position, or the batch has another
+    /// offset or timestamp.
     EntryDiffersFromLog,
     /// The checkpoint does not have Kafka's format.
     CheckpointMalformed(&'static str),

@@ -1,5 +1,5 @@
-//! `.index` and `.timeindex`: big-endian entries of a fixed size. Their offsets are relative to the offset in the
-//! file's name.
+//! `.index` and `.timeindex`: big-endian entries of a fixed size. Their offsets are relative to the
+//! offset in the file's name.
 
 use tabmq_base::types::Offset;
 
@@ -48,7 +48,8 @@ fn relative(base: Offset, offset: Offset) -> [u8; 4] {
     ((offset.0 - base.0) as i32).to_be_bytes()
 }
 
-/// Reads the entries of a file, which must be ascending. The error has the position of the malformed entry.
+/// Reads the entries of a file, which must be ascending. The error has the position of the
+/// malformed entry.
 pub(super) fn parse_offsets(
     base: Offset,
     bytes: &[u8],
@@ -72,7 +73,8 @@ pub(super) fn parse_offsets(
     Ok(entries)
 }
 
-/// Reads the entries of a file, which must be ascending. The error has the position of the malformed entry.
+/// Reads the entries of a file, which must be ascending. The error has the position of the
+/// malformed entry.
 pub(super) fn parse_times(base: Offset, bytes: &[u8]) -> Result<Vec<TimeEntry>, (usize, Fault)> {
     let mut entries: Vec<TimeEntry> = Vec::new();
     for (at, bytes) in entries_of::<TIME_ENTRY_BYTES>(bytes)? {
@@ -101,8 +103,8 @@ fn absolute(base: Offset, relative: [u8; 4]) -> Option<Offset> {
 /// An entry's position in the file, and its bytes.
 type Placed<const N: usize> = (usize, [u8; N]);
 
-/// The entries of `N` bytes with their positions, without the zeros at the end: a broker preallocates the index of its
-/// active segment.
+/// The entries of `N` bytes with their positions, without the zeros at the end: a broker
+/// preallocates the index of its active segment.
 fn entries_of<const N: usize>(bytes: &[u8]) -> Result<Vec<Placed<N>>, (usize, Fault)> {
     let (entries, rest) = bytes.as_chunks::<N>();
     if !rest.is_empty() {

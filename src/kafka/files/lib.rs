@@ -1,5 +1,5 @@
-//! Writes and reads the files of a topic in Kafka's own layout, as in a directory of `log.dirs`. This module does not
-//! use a file system: it takes and returns bytes with their paths.
+//! Writes and reads the files of a topic in Kafka's own layout, as in a directory of `log.dirs`.
+//! This module does not use a file system: it takes and returns bytes with their paths.
 //!
 //! ```text
 //! orders-0/00000000000000000000.log        record batches of magic 2, exactly as stored (`protocol::batch`)
@@ -10,9 +10,9 @@
 //! orders-0/leader-epoch-checkpoint         text: "0", the number of lines that follow, then "epoch startOffset" each
 //! ```
 //!
-//! An index entry has the position of a batch and its last offset. A time index entry has the last offset of a batch,
-//! and the largest timestamp up to and including this batch. (Kafka's `LogSegment.append`, `OffsetIndex`, `TimeIndex`,
-//! `LeaderEpochCheckpointFile`.)
+//! An index entry has the position of a batch and its last offset. A time index entry has the last
+//! offset of a batch, and the largest timestamp up to and including this batch. (Kafka's
+//! `LogSegment.append`, `OffsetIndex`, `TimeIndex`, `LeaderEpochCheckpointFile`.)
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
@@ -43,5 +43,6 @@ pub use reader::{PartitionFacts, TopicFacts, TopicReader, log_end};
 pub use renumbering::Renumbering;
 pub use writer::{PartitionWriter, Piece};
 
-/// The smallest distance between two index entries, in bytes of the log: the default of Kafka's `index.interval.bytes`.
+/// The smallest distance between two index entries, in bytes of the log: the default of Kafka's
+/// `index.interval.bytes`.
 pub const INDEX_INTERVAL_BYTES: u64 = 4096;

@@ -1,5 +1,5 @@
-//! Walks through a .log file by the headers of its batches. The file stays with the host, because it may be much larger than
-//! the memory that a wasm module should take.
+//! Walks through a .log file by the headers of its batches. The file stays with the host, because
+//! it may be much larger than the memory that a wasm module should take.
 
 use std::ops::Range;
 
@@ -34,7 +34,8 @@ impl LogFile for Bytes {
     }
 }
 
-/// The batches from the position `at` on. Ends where no whole batch follows, as at the zeros of a preallocated file.
+/// The batches from the position `at` on. Ends where no whole batch follows, as at the zeros of a
+/// preallocated file.
 pub(super) fn headers(
     log: &impl LogFile,
     mut at: usize,
@@ -56,7 +57,8 @@ pub(super) fn headers(
     })
 }
 
-/// Cuts an unchecked file between batches, into parts that are quick to check. Returns the end of each part.
+/// Cuts an unchecked file between batches, into parts that are quick to check. Returns the end of
+/// each part.
 pub fn part_ends(log: &impl LogFile) -> Vec<usize> {
     let (mut ends, mut weight) = (Vec::new(), 0_usize);
     for (header, range) in headers(log, 0) {
@@ -75,7 +77,8 @@ pub fn part_ends(log: &impl LogFile) -> Vec<usize> {
     ends
 }
 
-/// A step in the import of a file with transactions: consecutive batches that one append can write, or a marker.
+/// A step in the import of a file with transactions: consecutive batches that one append can write,
+/// or a marker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ImportStep {
     /// Its bytes in the file.

@@ -8,7 +8,8 @@ use super::fault::Fault;
 
 /// The longest name of a topic, in bytes.
 const TOPIC_BYTES_MAX: usize = 249;
-/// Files of Kafka in a partition's directory that are ignored, because they have no data about its records.
+/// Files of Kafka in a partition's directory that are ignored, because they have no data about its
+/// records.
 const IGNORED: [&str; 1] = ["partition.metadata"];
 /// The name ending of files with the state of producers, which are ignored, too.
 const IGNORED_ENDING: &str = "snapshot";

@@ -1,5 +1,6 @@
-//! How far the queues with `x-kafka-topic` have read their topics. A restored topic has another id, and maybe other offsets,
-//! so a snapshot saves these records of the `__queues` topic, and a restore writes them again.
+//! How far the queues with `x-kafka-topic` have read their topics. A restored topic has another id,
+//! and maybe other offsets, so a snapshot saves these records of the `__queues` topic, and a
+//! restore writes them again.
 
 use bytes::{Buf, Bytes};
 

@@ -1,6 +1,6 @@
-//! Prepares a stored batch for a producer. Leaders refuse some stored batches: those that compaction has changed, and
-//! those with LogAppendTime. Their records are put into a new batch with the same codec. Every other batch is sent as
-//! it is.
+//! Prepares a stored batch for a producer. Leaders refuse some stored batches: those that
+//! compaction has changed, and those with LogAppendTime. Their records are put into a new batch
+//! with the same codec. Every other batch is sent as it is.
 
 use bytes::Bytes;
 
@@ -37,7 +37,8 @@ pub fn is_producible(header: &BatchHeader) -> bool {
         && !header.is_log_append_time()
 }
 
-/// Makes a new batch from one that is not producible, with the same records and timestamps. `None` if it has no records.
+/// Makes a new batch from one that is not producible, with the same records and timestamps. `None`
+/// if it has no records.
 pub fn rewrite(batch: &Bytes) -> Result<Option<Rewritten>, BatchError> {
     let header = BatchHeader::parse(batch)?;
     let records = decode_records(batch)?;

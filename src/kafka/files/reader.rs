@@ -1,5 +1,5 @@
-//! Reads the files of a topic, one at a time and in any order. It checks everything, and refuses a set with a fault as
-//! a whole, naming the file and the byte.
+//! Reads the files of a topic, one at a time and in any order. It checks everything, and refuses a
+//! set with a fault as a whole, naming the file and the byte.
 
 use bytes::Bytes;
 
@@ -39,8 +39,9 @@ pub struct PartitionFacts {
     pub records: u64,
     /// The offset after the last record; `None` if there are no records.
     pub end: Option<Offset>,
-    /// The batches that a consumer with `read_committed` does not see, by their first offsets: markers, and records of aborted
-    /// and open transactions. An import of the committed records leaves them out.
+    /// The batches that a consumer with `read_committed` does not see, by their first offsets:
+    /// markers, and records of aborted and open transactions. An import of the committed records
+    /// leaves them out.
     pub left_out: SortedSet<Offset>,
 }
 
@@ -63,7 +64,8 @@ struct Files {
     epochs: Option<(String, Vec<EpochStart>)>,
 }
 
-/// A batch. If the indexes are ignored, it may be consecutive batches of one epoch, outside transactions.
+/// A batch. If the indexes are ignored, it may be consecutive batches of one epoch, outside
+/// transactions.
 #[derive(Debug, Clone, Copy)]
 struct BatchPlace {
     at: usize,
@@ -84,7 +86,8 @@ struct TxnPart {
 }
 
 impl TopicReader {
-    /// A reader that does not check the index files. It therefore keeps nothing for each batch outside transactions.
+    /// A reader that does not check the index files. It therefore keeps nothing for each batch
+    /// outside transactions.
     #[doc(hidden)]
     pub fn without_indexes() -> Self {
         Self {
@@ -98,8 +101,8 @@ impl TopicReader {
         self.read_part(path, 0, bytes)
     }
 
-    /// Reads a .log file in parts, so that a host can do other work in between. `from`: the part's position in the file.
-    /// The parts come in order, and all but the last end with a whole batch.
+    /// Reads a .log file in parts, so that a host can do other work in between. `from`: the part's
+    /// position in the file. The parts come in order, and all but the last end with a whole batch.
     pub fn read_part(&mut self, path: &str, from: usize, bytes: &Bytes) -> Result<(), FileError> {
         let wrong = |(at, fault): (usize, Fault)| FileError::new(path, from + at, fault);
         let name = FilePath::parse(path).map_err(|fault| wrong((0, fault)))?;
@@ -181,8 +184,8 @@ impl TopicReader {
     }
 }
 
-/// The position after the last batch of a log file. If the broker preallocates files, zeros follow until the segment is
-/// closed. Kafka removes them when it starts, too.
+/// The position after the last batch of a log file. If the broker preallocates files, zeros follow
+/// until the segment is closed. Kafka removes them when it starts, too.
 pub fn log_end(bytes: &[u8]) -> usize {
     let mut at = 0;
     while let Some(header) = bytes
@@ -191,16 +194,16 @@ pub fn log_end(bytes: &[u8]) -> usize {
     {
         at += header.size_in_bytes();
     }
-    // A few zeros could be the beginning of an incomplete batch. But a batch has a byte that is not zero at the latest
-    // in its magic.
+    // A few zeros could be the beginning of an incomplete batch. But a batch has a byte that is not
+    // zero at the latest in its magic.
     let is_padded = bytes
         .get(at..)
         .is_some_and(|rest| rest.len() > MAGIC_AT && rest.iter().all(|byte| *byte == 0));
     if is_padded { at } else { bytes.len() }
 }
 
-/// Checks each batch of a log file from the position `from` on, with its records, and adds it to `places`. Returns the size of
-/// the largest.
+/// Checks each batch of a log file from the position `from` on, with its records, and adds it to
+/// `places`. Returns the size of the largest.
 fn read_log(
     base: Offset,
     from: usize,
@@ -315,7 +318,8 @@ impl Files {
                 let found =
                     batches.binary_search_by_key(&(entry.position as usize), |batch| batch.at);
                 let batch = found.ok().and_then(|index| batches.get(index));
-                // Older versions of Kafka write the last offset of several batches that were appended together.
+                // Older versions of Kafka write the last offset of several batches that were
+                // appended together.
                 let end = batches.last().map(|batch| batch.last);
                 batch.is_some_and(|batch| batch.base <= entry.offset) && end >= Some(entry.offset)
             })?;

@@ -1,4 +1,5 @@
-//! An import of the committed records numbers them from 0. A restore must move the offsets of groups accordingly.
+//! An import of the committed records numbers them from 0. A restore must move the offsets of
+//! groups accordingly.
 
 use std::ops::Range;
 
@@ -12,7 +13,8 @@ use super::log_file::{LogFile, headers};
 #[derive(Debug)]
 pub struct Renumbering<L> {
     logs: Vec<L>,
-    /// The imported batches, in order. Consecutive ones without a gap in their offsets count as one.
+    /// The imported batches, in order. Consecutive ones without a gap in their offsets count as
+    /// one.
     batches: Vec<Batch>,
 }
 
@@ -31,7 +33,8 @@ impl Batch {
 }
 
 impl<L: LogFile> Renumbering<L> {
-    /// `logs` are the checked files in order. `left_out` has the first offsets of the batches that are not imported.
+    /// `logs` are the checked files in order. `left_out` has the first offsets of the batches that
+    /// are not imported.
     pub fn new(logs: Vec<L>, left_out: &SortedSet<Offset>) -> Self {
         let (mut batches, mut next) = (Vec::<Batch>::new(), 0);
         for (log, file) in logs.iter().enumerate() {

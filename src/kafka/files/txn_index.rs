@@ -1,6 +1,7 @@
-//! `.txnindex`: the transactions whose abort markers are in a segment. Without this file, Kafka gives their records to
-//! consumers with `read_committed`. An entry has a version (i16, 0), the producer id, the offsets of the first record and
-//! of the marker, and the last stable offset after the marker (each i64). (Kafka's `TransactionIndex`, `AbortedTxn`.)
+//! `.txnindex`: the transactions whose abort markers are in a segment. Without this file, Kafka
+//! gives their records to consumers with `read_committed`. An entry has a version (i16, 0), the
+//! producer id, the offsets of the first record and of the marker, and the last stable offset after
+//! the marker (each i64). (Kafka's `TransactionIndex`, `AbortedTxn`.)
 
 use tabmq_protocol::batch::BatchHeader;
 use tabmq_protocol::marker::TxnMarker;

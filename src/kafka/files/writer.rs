@@ -1,4 +1,5 @@
-//! Writes a partition's batches as files, piece by piece. At most one fetch response and the indexes are in memory.
+//! Writes a partition's batches as files, piece by piece. At most one fetch response and the
+//! indexes are in memory.
 
 use bytes::Bytes;
 
@@ -45,8 +46,8 @@ struct Segment {
 }
 
 impl PartitionWriter {
-    /// Writes the batches from the one that contains `start`. A segment has at most `segment_bytes`, or a single larger
-    /// batch.
+    /// Writes the batches from the one that contains `start`. A segment has at most
+    /// `segment_bytes`, or a single larger batch.
     pub fn new(
         topic: TopicName,
         partition: PartitionIndex,
@@ -69,8 +70,9 @@ impl PartitionWriter {
         self.next
     }
 
-    /// Writes the whole batches of a fetch response that begin below `up_to`. Skips batches that are already written,
-    /// and an incomplete one at the end. Fails if a batch is damaged, so that no damaged file is written.
+    /// Writes the whole batches of a fetch response that begin below `up_to`. Skips batches that
+    /// are already written, and an incomplete one at the end. Fails if a batch is damaged, so that
+    /// no damaged file is written.
     pub fn write(&mut self, fetched: &Bytes, up_to: Offset) -> Result<Vec<Piece>, BatchError> {
         let mut pieces = Vec::new();
         let mut run = 0..0;
@@ -107,7 +109,8 @@ impl PartitionWriter {
         Ok(pieces)
     }
 
-    /// Writes the rest: the indexes of the last segment, and the epochs. An empty partition has a segment, too.
+    /// Writes the rest: the indexes of the last segment, and the epochs. An empty partition has a
+    /// segment, too.
     pub fn finish(mut self) -> Vec<Piece> {
         let mut pieces = Vec::new();
         if self.segment.is_none() {
@@ -154,7 +157,8 @@ impl PartitionWriter {
         if epoch >= LeaderEpoch(0) && self.epochs.last().is_none_or(|last| last.epoch < epoch) {
             self.epochs.push(EpochStart { epoch, start: base });
         }
-        // A file is named after the next offset, even if that record is gone: a gap between files looks like a lost file.
+        // A file is named after the next offset, even if that record is gone: a gap between files
+        // looks like a lost file.
         let far = base.0 - self.next.0 > i64::from(i32::MAX / 2);
         let name = if far { base } else { base.min(self.next) };
         self.segment

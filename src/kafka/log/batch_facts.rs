@@ -1,4 +1,5 @@
-//! What the log keeps in memory about each batch: enough to rebuild every index without reading the records.
+//! What the log keeps in memory about each batch: enough to rebuild every index without reading the
+//! records.
 
 use bytes::Bytes;
 

@@ -1,21 +1,24 @@
-//! A *checkpoint* is the state of a log at the beginning of a chunk in its active segment. It is stored in that segment's
-//! row, so that opening scans only the chunks from there on. It counts only if that chunk is in storage.
+//! A *checkpoint* is the state of a log at the beginning of a chunk in its active segment. It is
+//! stored in that segment's row, so that opening scans only the chunks from there on. It counts
+//! only if that chunk is in storage.
 
 use super::partition_log::PartitionLog;
 use super::segment::{Checkpoint, Segment, Trailer};
 use crate::io::SegmentRow;
 
-/// A checkpoint follows the last one after at least this many times the size of the state in its row.
+/// A checkpoint follows the last one after at least this many times the size of the state in its
+/// row.
 const BYTES_PER_STATE_BYTE: u64 = 8;
 
 impl PartitionLog {
-    /// Makes the log write a checkpoint after about this many bytes of batches, or after a quarter of a segment. Without
-    /// this call it writes none.
+    /// Makes the log write a checkpoint after about this many bytes of batches, or after a quarter
+    /// of a segment. Without this call it writes none.
     pub fn set_checkpoint_bytes(&mut self, bytes: u64) {
         self.checkpoint_bytes = Some(bytes);
     }
 
-    /// Takes a checkpoint at the log's end if one is due. The caller must queue the row, and begin a chunk.
+    /// Takes a checkpoint at the log's end if one is due. The caller must queue the row, and begin
+    /// a chunk.
     pub(super) fn take_checkpoint(&mut self) -> bool {
         let Some(every) = self.checkpoint_bytes else {
             return false;

@@ -1,21 +1,22 @@
-//! Compaction (`cleanup.policy=compact`) keeps the latest record of each key (Kafka's `LogCleaner` and
-//! `LogCleanerManager`). Only closed segments can be cleaned, below the high watermark and older than
-//! `min.compaction.lag.ms`. The part that no cleaning has reached yet is *dirty*. A cleaning makes two passes, each in
-//! slices, so that the broker can answer requests in between:
+//! Compaction (`cleanup.policy=compact`) keeps the latest record of each key (Kafka's `LogCleaner`
+//! and `LogCleanerManager`). Only closed segments can be cleaned, below the high watermark and
+//! older than `min.compaction.lag.ms`. The part that no cleaning has reached yet is *dirty*. A
+//! cleaning makes two passes, each in slices, so that the broker can answer requests in between:
 //!
-//! 1. It reads the dirty part and notes the latest offset of each key. If the keys fill the buffer, the next cleaning
-//!    does the rest.
-//! 2. It reads the log again from its start. It removes a record if a later one has the same key, or if it is a
-//!    tombstone that has expired. Each slice replaces its part of the log in one transaction, so a crash leaves a
-//!    complete log. Small segments are merged.
+//! 1. It reads the dirty part and notes the latest offset of each key. If the keys fill the buffer,
+//!    the next cleaning does the rest.
+//! 2. It reads the log again from its start. It removes a record if a later one has the same key,
+//!    or if it is a tombstone that has expired. Each slice replaces its part of the log in one
+//!    transaction, so a crash leaves a complete log. Small segments are merged.
 //!
-//! The records of aborted transactions are removed. A transaction's marker is removed once none of its records is left, and
-//! `delete.retention.ms` has passed, like a tombstone.
+//! The records of aborted transactions are removed. A transaction's marker is removed once none of
+//! its records is left, and `delete.retention.ms` has passed, like a tombstone.
 //!
-//! Offsets, leader epochs and the last sequence number of each producer do not change. A truncation or a failed write
-//! ends the cleaning, and the next one starts again; a deletion of the log's beginning waits until the cleaning ends. A
-//! log in which records are missing, although no cleaning has removed any, is damaged. Only its segments after the damage are
-//! cleaned, and they keep their tombstones and markers, which may apply to earlier records.
+//! Offsets, leader epochs and the last sequence number of each producer do not change. A truncation
+//! or a failed write ends the cleaning, and the next one starts again; a deletion of the log's
+//! beginning waits until the cleaning ends. A log in which records are missing, although no
+//! cleaning has removed any, is damaged. Only its segments after the damage are cleaned, and they
+//! keep their tombstones and markers, which may apply to earlier records.
 
 use std::collections::BTreeMap;
 
@@ -56,12 +57,13 @@ pub struct CompactionRules {
     pub delete_retention: Duration,
 }
 
-/// A cleaning that makes room on a full storage. It ignores `min.compaction.lag.ms`, and applies the committed tombstones of
-/// the active segment too.
+/// A cleaning that makes room on a full storage. It ignores `min.compaction.lag.ms`, and applies
+/// the committed tombstones of the active segment too.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Reclaiming {
-    /// Only applies tombstones, and only where that frees a quarter of a slice. The log stays dirty.
+    /// Only applies tombstones, and only where that frees a quarter of a slice. The log stays
+    /// dirty.
     Quick,
     /// Removes all that an ordinary cleaning does.
     Thorough,
@@ -205,7 +207,8 @@ impl PartitionLog {
         self.cleaned.take()
     }
 
-    /// Starts a cleaning that holds at most `budget` bytes of keys. Submit the operations of `take_io` afterwards.
+    /// Starts a cleaning that holds at most `budget` bytes of keys. Submit the operations of
+    /// `take_io` afterwards.
     pub fn begin_cleaning(&mut self, now: Instant, high_watermark: Offset, budget: usize) {
         self.begin_passes(now, high_watermark, budget, None);
     }
@@ -266,7 +269,8 @@ impl PartitionLog {
         if at >= noted_to || to <= from {
             return;
         }
-        // From here on the chunks in storage differ from those in memory, and may have fewer offsets.
+        // From here on the chunks in storage differ from those in memory, and may have fewer
+        // offsets.
         self.tail.evict_below(to);
         let ends: Vec<Offset> = self.segments.iter().skip(1).map(|next| next.base).collect();
         let mut dense = Vec::new();
@@ -343,8 +347,8 @@ impl PartitionLog {
             false => self.clean(&mut cleaning, chunks),
         };
         match step {
-            // An unreadable or missing batch ends the cleaning, because cleaning a damaged log could remove the wrong
-            // records.
+            // An unreadable or missing batch ends the cleaning, because cleaning a damaged log
+            // could remove the wrong records.
             Err(_) => {
                 self.damage.uncleanable = Some(cleaning.at);
                 return self.nothing_is_missing_in(&cleaning.dense);
@@ -633,7 +637,8 @@ impl PartitionLog {
         }))
     }
 
-    /// Compacts the batches of a slice. False if they are too much work for one step: the slice is then read again.
+    /// Compacts the batches of a slice. False if they are too much work for one step: the slice is
+    /// then read again.
     fn compact_slice(
         &self,
         cleaning: &mut Cleaning,

@@ -9,7 +9,8 @@ use tabmq_base::time::Duration;
 pub struct LogConfig {
     /// `segment.bytes`: a segment is rolled before it would grow beyond this.
     pub segment_bytes: u64,
-    /// `segment.ms`: a segment is rolled when a record is this much newer (by timestamps) than its first batch.
+    /// `segment.ms`: a segment is rolled when a record is this much newer (by timestamps) than its
+    /// first batch.
     pub segment_ms: Duration,
     /// `max.message.bytes`: the largest record batch a leader accepts, header included.
     pub max_message_bytes: usize,
@@ -17,20 +18,24 @@ pub struct LogConfig {
     pub log_append_time: bool,
     /// `cleanup.policy` has `delete`: `retention` and `retention_bytes` are in force.
     pub delete: bool,
-    /// `retention.ms`: a segment is deleted once its newest record is older than this. `None`: no limit.
+    /// `retention.ms`: a segment is deleted once its newest record is older than this. `None`: no
+    /// limit.
     pub retention: Option<Duration>,
-    /// `retention.bytes`: the oldest segment is deleted while the rest of the log is at least this large. `None`: no limit.
+    /// `retention.bytes`: the oldest segment is deleted while the rest of the log is at least this
+    /// large. `None`: no limit.
     pub retention_bytes: Option<u64>,
     /// `cleanup.policy` has `compact`: the rules by which the log is compacted.
     pub compaction: Option<CompactionRules>,
-    /// `flush.messages` is below its default: an append is done only when it is flushed to the disk.
+    /// `flush.messages` is below its default: an append is done only when it is flushed to the
+    /// disk.
     pub flush: bool,
     /// What its records may use of the storage's reserve.
     pub claim: Claim,
-    /// `producer.id.expiration.ms`: a producer's state is removed when it has not written for this long.
+    /// `producer.id.expiration.ms`: a producer's state is removed when it has not written for this
+    /// long.
     pub producer_id_expiration: Duration,
-    /// How much of the log's end stays in memory to serve reads, in bytes. Batches that are not durable and the last
-    /// chunk always stay.
+    /// How much of the log's end stays in memory to serve reads, in bytes. Batches that are not
+    /// durable and the last chunk always stay.
     pub tail_bytes: usize,
 }
 

@@ -9,14 +9,17 @@ use tabmq_base::types::Offset;
 pub(super) struct Damage {
     /// Ascending, and apart from each other.
     pub holes: Vec<Range<Offset>>,
-    /// The offsets that a replica must fetch again to rebuild its lost segment rows. Their records can be read.
+    /// The offsets that a replica must fetch again to rebuild its lost segment rows. Their records
+    /// can be read.
     pub without_rows: Option<Range<Offset>>,
     /// A copy of the segments' withheld transactions.
     pub withheld: Vec<AbortedTxn>,
-    /// The offsets of the last damaged batch that the scan has found, if that is no transaction marker.
+    /// The offsets of the last damaged batch that the scan has found, if that is no transaction
+    /// marker.
     pub lost_records: Option<Range<Offset>>,
-    /// The end of a log whose last chunk was empty when it was opened. That chunk may have had more offsets, and may become
-    /// readable again. So the next append begins a segment, whose base shows it: see `without_superseded`.
+    /// The end of a log whose last chunk was empty when it was opened. That chunk may have had more
+    /// offsets, and may become readable again. So the next append begins a segment, whose base
+    /// shows it: see `without_superseded`.
     pub guessed_end: Option<Offset>,
     pub had_short_files: bool,
     /// Where the last cleaning that failed has stopped.

@@ -1,5 +1,6 @@
-//! Finds the intact batches of a damaged chunk. A batch is intact if its own checksum is right, and the chunk's seal
-//! confirms its offset and leader epoch. In a chunk without a seal, it must follow the batch before it instead.
+//! Finds the intact batches of a damaged chunk. A batch is intact if its own checksum is right, and
+//! the chunk's seal confirms its offset and leader epoch. In a chunk without a seal, it must follow
+//! the batch before it instead.
 
 use std::ops::Range;
 
@@ -14,13 +15,14 @@ const MARKER_BYTES: usize = 78;
 /// An intact batch with its position in the chunk, or else the position of damaged bytes.
 pub(super) type Piece = Result<(BatchHeader, Range<usize>), Range<usize>>;
 
-/// The intact batches of a chunk with their byte ranges, also those after damage. `sparse`: offsets may be missing between
-/// two batches, because the log is compacted.
+/// The intact batches of a chunk with their byte ranges, also those after damage. `sparse`: offsets
+/// may be missing between two batches, because the log is compacted.
 pub fn intact_batches(chunk: &Chunk, sparse: bool) -> Vec<(BatchHeader, Range<usize>)> {
     pieces(chunk, sparse, false).into_iter().flatten().collect()
 }
 
-/// Splits a chunk into intact batches and damage. `sealed`: without a seal, the chunk has lost its end.
+/// Splits a chunk into intact batches and damage. `sealed`: without a seal, the chunk has lost its
+/// end.
 pub(super) fn pieces(chunk: &Chunk, sparse: bool, sealed: bool) -> Vec<Piece> {
     let (bytes, sums) = split_seal(&chunk.bytes);
     let found = match sums {
@@ -46,7 +48,8 @@ pub(super) fn pieces(chunk: &Chunk, sparse: bool, sealed: bool) -> Vec<Piece> {
     pieces
 }
 
-/// The offset after the batches in these damaged bytes, as far as their headers tell. They begin at `base`.
+/// The offset after the batches in these damaged bytes, as far as their headers tell. They begin at
+/// `base`.
 pub(super) fn likely_end(mut bytes: &[u8], mut base: Offset) -> Offset {
     while let Some(head) = bytes.first_chunk::<BATCH_HEADER_BYTES>() {
         let mut head = *head;
@@ -96,7 +99,8 @@ fn split_seal(bytes: &[u8]) -> (&[u8], Option<&[u8]>) {
     parts(bytes)
 }
 
-/// The valid batches that the seal lists, wherever they begin. So a batch within a record's value does not count.
+/// The valid batches that the seal lists, wherever they begin. So a batch within a record's value
+/// does not count.
 fn search(bytes: &[u8], sums: &[u8]) -> Vec<(BatchHeader, Range<usize>)> {
     let sums: Vec<u32> = sums
         .as_chunks()
@@ -109,7 +113,8 @@ fn search(bytes: &[u8], sums: &[u8]) -> Vec<(BatchHeader, Range<usize>)> {
     while at < bytes.len() {
         let is_listed = |batch: &&[u8]| {
             let (sum, left) = (sum(batch), sums.get(found.len()..).unwrap_or_default());
-            // Damage to a header changes many bits of its checksum. If only one differs, the damage is in the seal.
+            // Damage to a header changes many bits of its checksum. If only one differs, the damage
+            // is in the seal.
             let is_next = at == end
                 && left
                     .first()

@@ -1,4 +1,5 @@
-//! The start offset of every leader epoch in the log (KIP-101, KIP-279, KIP-320; Kafka's `LeaderEpochFileCache`).
+//! The start offset of every leader epoch in the log (KIP-101, KIP-279, KIP-320; Kafka's
+//! `LeaderEpochFileCache`).
 
 use tabmq_base::types::{LeaderEpoch, Offset};
 
@@ -18,8 +19,8 @@ pub struct EpochCache {
 }
 
 impl EpochCache {
-    /// Adds `epoch` with its start offset, if it is newer than the latest one. Removes older epochs without records:
-    /// those that begin at or above `start`.
+    /// Adds `epoch` with its start offset, if it is newer than the latest one. Removes older epochs
+    /// without records: those that begin at or above `start`.
     pub fn assign(&mut self, epoch: LeaderEpoch, start: Offset) {
         if self.latest().is_some_and(|latest| latest >= epoch) {
             return;
@@ -42,9 +43,10 @@ impl EpochCache {
             .map(|entry| entry.epoch)
     }
 
-    /// The answer to OffsetForLeaderEpoch: the largest known epoch at or below `requested`, and the exclusive end of
-    /// its offsets. Below the first known epoch the answer is `requested` itself and the first known start, as in Kafka.
-    /// `None` if `requested` is above the latest epoch, or there is no epoch.
+    /// The answer to OffsetForLeaderEpoch: the largest known epoch at or below `requested`, and the
+    /// exclusive end of its offsets. Below the first known epoch the answer is `requested` itself
+    /// and the first known start, as in Kafka. `None` if `requested` is above the latest epoch, or
+    /// there is no epoch.
     pub fn end_offset_for(
         &self,
         requested: LeaderEpoch,
@@ -87,7 +89,8 @@ impl EpochCache {
         self.entries.clear();
     }
 
-    /// The epochs of the offsets from `from` (inclusive) to `to` (exclusive). The first one begins at `from`.
+    /// The epochs of the offsets from `from` (inclusive) to `to` (exclusive). The first one begins
+    /// at `from`.
     pub fn slice(&self, from: Offset, to: Offset) -> Vec<EpochEntry> {
         let mut slice = EpochCache {
             entries: self.entries.clone(),

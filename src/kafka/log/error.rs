@@ -17,15 +17,17 @@ pub enum AppendError {
         /// The limit.
         max: usize,
     },
-    /// All batches together are larger than a segment may be. Remedy: fewer batches (`RECORD_LIST_TOO_LARGE`).
+    /// All batches together are larger than a segment may be. Remedy: fewer batches
+    /// (`RECORD_LIST_TOO_LARGE`).
     RecordListTooLarge {
         /// Their size in bytes.
         size: usize,
         /// `segment.bytes`.
         max: u64,
     },
-    /// An idempotent producer's batch neither continues its sequence nor repeats one of its last five batches: a batch
-    /// before it was lost (`OUT_OF_ORDER_SEQUENCE_NUMBER`). The producer must bump its epoch.
+    /// An idempotent producer's batch neither continues its sequence nor repeats one of its last
+    /// five batches: a batch before it was lost (`OUT_OF_ORDER_SEQUENCE_NUMBER`). The producer must
+    /// bump its epoch.
     OutOfOrderSequence {
         /// The producer.
         producer_id: ProducerId,
@@ -48,7 +50,8 @@ pub enum AppendError {
         /// The producer.
         producer_id: ProducerId,
     },
-    /// A marker comes from a transaction coordinator that was replaced (`TRANSACTION_COORDINATOR_FENCED`).
+    /// A marker comes from a transaction coordinator that was replaced
+    /// (`TRANSACTION_COORDINATOR_FENCED`).
     CoordinatorFenced {
         /// The coordinator epoch of the producer's last marker.
         current: i32,
@@ -62,15 +65,16 @@ pub enum AppendError {
         /// The batch's base offset.
         got: Offset,
     },
-    /// A batch's leader epoch is below the log's latest. Remedy: the owner must not append in an epoch that is over.
+    /// A batch's leader epoch is below the log's latest. Remedy: the owner must not append in an
+    /// epoch that is over.
     EpochWentBack {
         /// The log's latest epoch.
         latest: LeaderEpoch,
         /// The epoch that came.
         got: LeaderEpoch,
     },
-    /// A write failed, and storage has not confirmed the truncation that follows. Remedy: try again later
-    /// (`KAFKA_STORAGE_ERROR`).
+    /// A write failed, and storage has not confirmed the truncation that follows. Remedy: try again
+    /// later (`KAFKA_STORAGE_ERROR`).
     StorageFailed,
     /// A truncation waits for bytes from storage. Remedy: try again when `is_truncating` is false.
     Truncating,

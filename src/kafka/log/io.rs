@@ -1,11 +1,12 @@
-//! The operations that logs submit to storage. They do not depend on Kafka's formats: a chunk is a run of bytes at an
-//! offset.
+//! The operations that logs submit to storage. They do not depend on Kafka's formats: a chunk is a
+//! run of bytes at an offset.
 //!
 //! A storage keeps these rules (`storage/conformance.rs` checks each one):
 //! - Operations of one log take effect, and complete, in the order they were submitted.
-//! - `IoResult::Done` means committed: after a crash of the worker, the tab or the browser it is still there.
-//! - When a write of a log fails, every later `Append` to that log fails too, until a `Truncate` of that log succeeds.
-//!   (Otherwise a gap could follow a failed write.)
+//! - `IoResult::Done` means committed: after a crash of the worker, the tab or the browser it is
+//!   still there.
+//! - When a write of a log fails, every later `Append` to that log fails too, until a `Truncate` of
+//!   that log succeeds. (Otherwise a gap could follow a failed write.)
 
 use bytes::Bytes;
 
@@ -36,7 +37,8 @@ pub struct SegmentRow {
     pub bytes: Bytes,
 }
 
-/// What an operation may use of the reserve: space that a storage sets aside for when its quota is reached (`storage::space`).
+/// What an operation may use of the reserve: space that a storage sets aside for when its quota is
+/// reached (`storage::space`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub enum Claim {
     /// Nothing: clients' records.
@@ -59,14 +61,16 @@ pub enum IoOp {
         chunks: Vec<Chunk>,
         /// Rows to put (a segment that was opened, one that was closed).
         rows: Vec<SegmentRow>,
-        /// True if the operation is `Done` only once it is flushed to the disk, where the storage can tell.
+        /// True if the operation is `Done` only once it is flushed to the disk, where the storage
+        /// can tell.
         flush: bool,
         /// What the chunks may use of the reserve.
         claim: Claim,
     },
-    /// Reads chunks in order. The first one has the greatest base at or below `from`; if there is none, it is the log's
-    /// first chunk. The read goes on until it has about `bytes_max` bytes, but brings at least two chunks if there are
-    /// two: after compaction, the first may end below `from`.
+    /// Reads chunks in order. The first one has the greatest base at or below `from`; if there is
+    /// none, it is the log's first chunk. The read goes on until it has about `bytes_max` bytes,
+    /// but brings at least two chunks if there are two: after compaction, the first may end below
+    /// `from`.
     Read {
         /// The log.
         log: LogId,
@@ -75,8 +79,9 @@ pub enum IoOp {
         /// Soft limit on the sum of the chunks' sizes.
         bytes_max: usize,
     },
-    /// Truncates a log in one transaction. Deletes every row with a base at or above `to`, and every chunk with a base
-    /// at or above `to` or the base of `keep`, whichever is lower. Then writes `keep` and `rows`.
+    /// Truncates a log in one transaction. Deletes every row with a base at or above `to`, and
+    /// every chunk with a base at or above `to` or the base of `keep`, whichever is lower. Then
+    /// writes `keep` and `rows`.
     Truncate {
         /// The log.
         log: LogId,
@@ -87,8 +92,8 @@ pub enum IoOp {
         /// Rows to put.
         rows: Vec<SegmentRow>,
     },
-    /// Replaces the chunks with a base from `from` (inclusive) to `to` (exclusive), and writes and deletes rows, in one
-    /// transaction.
+    /// Replaces the chunks with a base from `from` (inclusive) to `to` (exclusive), and writes and
+    /// deletes rows, in one transaction.
     Rewrite {
         /// The log.
         log: LogId,
@@ -171,8 +176,8 @@ impl IoOp {
 
     /// True if the operation is `Done` only once it is flushed to the disk.
     pub fn flushes(&self) -> bool {
-        // After a failed write, a leader reuses offsets within its epoch. If a power cut undid a follower's truncation, the
-        // epochs would not show that the two logs differ.
+        // After a failed write, a leader reuses offsets within its epoch. If a power cut undid a
+        // follower's truncation, the epochs would not show that the two logs differ.
         matches!(
             self,
             IoOp::Append { flush: true, .. }
@@ -200,7 +205,8 @@ pub enum IoError {
     QuotaExceeded,
     /// An earlier write of this log failed; truncate first.
     Poisoned,
-    /// Somebody deleted all that was stored while it was in use (site data was cleared). There is no remedy.
+    /// Somebody deleted all that was stored while it was in use (site data was cleared). There is
+    /// no remedy.
     Deleted,
     /// Any other error, with the storage's message.
     Other(String),
@@ -241,6 +247,7 @@ pub struct Recovered {
 pub struct RecoveredLog {
     /// Segment rows, ascending by base.
     pub rows: Vec<SegmentRow>,
-    /// Chunks with a base at or above the last row's base, ascending; all chunks when there is no row.
+    /// Chunks with a base at or above the last row's base, ascending; all chunks when there is no
+    /// row.
     pub tail: Vec<Chunk>,
 }

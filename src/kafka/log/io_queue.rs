@@ -1,11 +1,13 @@
-//! A log's storage operations, in order. An operation is *pending* while more can be added to it, and *outstanding*
-//! once it was given to the storage.
+//! A log's storage operations, in order. An operation is *pending* while more can be added to it,
+//! and *outstanding* once it was given to the storage.
 //!
 //! - Appends that are pending together become one operation, and small batches share a chunk.
-//! - A truncation is submitted only when nothing is outstanding. After a failed write, a truncation makes the storage
-//!   accept appends again. Submitted behind an append that fails, it would let later appends in after a gap.
-//! - A deletion of the log's beginning also waits until nothing is outstanding. Storage accepts it even after a failed
-//!   write. If the row of a new segment was lost, it would delete the last row, and with it the end of the log.
+//! - A truncation is submitted only when nothing is outstanding. After a failed write, a truncation
+//!   makes the storage accept appends again. Submitted behind an append that fails, it would let
+//!   later appends in after a gap.
+//! - A deletion of the log's beginning also waits until nothing is outstanding. Storage accepts it
+//!   even after a failed write. If the row of a new segment was lost, it would delete the last row,
+//!   and with it the end of the log.
 
 use std::collections::VecDeque;
 
@@ -15,8 +17,8 @@ use super::seal::{SEAL_BYTES_EACH, seal};
 use crate::io::{Chunk, Claim, IoOp, SegmentRow};
 use tabmq_base::types::{LogId, Offset};
 
-/// The largest chunk made of several batches. Beyond 64 KiB IndexedDB on LevelDB stores a value as a file of its own,
-/// at a third of the speed.
+/// The largest chunk made of several batches. Beyond 64 KiB IndexedDB on LevelDB stores a value as
+/// a file of its own, at a third of the speed.
 pub const CHUNK_BYTES_MAX: usize = 60 * 1024;
 
 /// Appends are merged into one operation up to this size, so that transactions stay short.
@@ -151,8 +153,9 @@ impl IoQueue {
         });
     }
 
-    /// Updates the rows of pending truncations after a slice of a cleaning was written: they were queued with the
-    /// segment's old row, and perhaps with the row of `gone`, which was merged into it.
+    /// Updates the rows of pending truncations after a slice of a cleaning was written: they were
+    /// queued with the segment's old row, and perhaps with the row of `gone`, which was merged into
+    /// it.
     pub fn renew_row(&mut self, new: &SegmentRow, gone: Option<Offset>) {
         for pending in &mut self.pending {
             if let Pending::Other {
@@ -202,8 +205,8 @@ impl IoQueue {
         });
     }
 
-    /// Ends a cleaning: removes its pending operations and ignores the results of its reads. True if a slice is still
-    /// being written.
+    /// Ends a cleaning: removes its pending operations and ignores the results of its reads. True
+    /// if a slice is still being written.
     pub fn forget_cleaning(&mut self) -> bool {
         self.pending
             .retain(|pending| !pending.is(Outstanding::Rewrite));
@@ -223,7 +226,8 @@ impl IoQueue {
         });
     }
 
-    /// Queues a deletion of the log's beginning up to `to`, within a segment. Afterwards the segment begins there.
+    /// Queues a deletion of the log's beginning up to `to`, within a segment. Afterwards the
+    /// segment begins there.
     pub fn trim(&mut self, from: Offset, to: Offset, row: SegmentRow, gone: Vec<Offset>) {
         let op = IoOp::Rewrite {
             log: self.log,
@@ -286,7 +290,8 @@ impl IoQueue {
         self.outstanding.pop_front()
     }
 
-    /// Call this when the log is truncated to `end`: a queued append then makes records durable only up to there.
+    /// Call this when the log is truncated to `end`: a queued append then makes records durable
+    /// only up to there.
     pub fn clamp(&mut self, end: Offset) {
         let pending = self.pending.iter_mut().filter_map(|pending| match pending {
             Pending::Append { end, .. } => Some(end),
@@ -304,8 +309,8 @@ impl IoQueue {
             .for_each(|reached| *reached = (*reached).min(end));
     }
 
-    /// Drops the pending operations and ignores the results of the outstanding ones, except a slice of a cleaning. True
-    /// if there was a deletion among them.
+    /// Drops the pending operations and ignores the results of the outstanding ones, except a slice
+    /// of a cleaning. True if there was a deletion among them.
     pub fn void(&mut self) -> bool {
         let deletion = |pending: &Pending| {
             matches!(
@@ -362,7 +367,8 @@ impl IoQueue {
         self.pending.iter().all(pending) && self.outstanding.iter().all(cleans)
     }
 
-    /// The append at the end of the queue if `more` bytes fit into it, else a new one. Its end is now `new_end`.
+    /// The append at the end of the queue if `more` bytes fit into it, else a new one. Its end is
+    /// now `new_end`.
     fn growing_append(
         &mut self,
         more: usize,

@@ -1,4 +1,5 @@
-//! The partition log: segments, epoch cache, producer state, recovery. Sans-IO; storage is asked through `io`.
+//! The partition log: segments, epoch cache, producer state, recovery. Sans-IO; storage is asked
+//! through `io`.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
@@ -48,5 +49,6 @@ pub use seal::{stored_batches, unsealed};
 pub use segment::{DecodedRow, Segment, SegmentFacts, TimeIndexEntry, decode_row, row_end};
 pub use timestamps::{TimestampLookup, TimestampOffset};
 
-/// A broker handles its other inputs after it has read or decompressed about this many bytes of batches.
+/// A broker handles its other inputs after it has read or decompressed about this many bytes of
+/// batches.
 pub const STEP_BYTES: usize = 16 * 1024 * 1024;

@@ -1,10 +1,12 @@
 //! What clients get in place of lost records.
 //!
-//! A *filler* is a commit marker of a producer that does not exist, at the last offset of what it replaces. Every Kafka client
-//! steps over it, and tabmq's own readers learn from it that records are missing. Fillers are never stored.
+//! A *filler* is a commit marker of a producer that does not exist, at the last offset of what it
+//! replaces. Every Kafka client steps over it, and tabmq's own readers learn from it that records
+//! are missing. Fillers are never stored.
 //!
-//! If a hole may have had the marker of an open transaction, that transaction is *withheld*: its batches stay in storage, but
-//! clients get fillers. Listing it as aborted would not do, because a backup goes by the markers alone.
+//! If a hole may have had the marker of an open transaction, that transaction is *withheld*: its
+//! batches stay in storage, but clients get fillers. Listing it as aborted would not do, because a
+//! backup goes by the markers alone.
 
 use std::ops::Range;
 
@@ -24,10 +26,12 @@ pub trait Losses {
     /// Replaces the withheld batches by fillers. Returns the first transaction that this concerns.
     fn withhold(&self, records: &mut Bytes) -> Option<AbortedTxn>;
 
-    /// The batches that replace a hole: the abort markers that are known to have been there, and fillers.
+    /// The batches that replace a hole: the abort markers that are known to have been there, and
+    /// fillers.
     fn fill(&self, hole: Range<Offset>) -> Bytes;
 
-    /// Adds the known abort markers that a read at `from` lacks. In a compacted segment, their loss leaves no hole.
+    /// Adds the known abort markers that a read at `from` lacks. In a compacted segment, their loss
+    /// leaves no hole.
     fn with_abort_markers(&self, from: Offset, records: Bytes) -> Bytes;
 
     /// True if the log's files were too short when it was opened, as after a power cut.

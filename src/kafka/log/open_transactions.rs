@@ -25,8 +25,8 @@ pub struct AbortedTxn {
     pub first: Offset,
     /// The offset of the marker.
     pub marker: Offset,
-    /// The first offset of the transactions that were open after this one; if there were none, the offset after the marker.
-    /// Later aborted transactions begin at or above it.
+    /// The first offset of the transactions that were open after this one; if there were none, the
+    /// offset after the marker. Later aborted transactions begin at or above it.
     pub stable: Offset,
 }
 
@@ -44,7 +44,8 @@ impl AbortedTxn {
 pub(super) struct Unstable {
     /// The first offsets of the open transactions.
     open: SortedSet<Offset>,
-    /// The first offsets and the markers of ended transactions, while the markers may not be committed. Ascending by marker.
+    /// The first offsets and the markers of ended transactions, while the markers may not be
+    /// committed. Ascending by marker.
     ended: Vec<(Offset, Offset)>,
 }
 
@@ -67,7 +68,8 @@ impl Unstable {
         self.open.iter().next().copied()
     }
 
-    /// The first offset of the transactions that are open, or whose markers are not below `high_watermark`.
+    /// The first offset of the transactions that are open, or whose markers are not below
+    /// `high_watermark`.
     pub fn first(&self, high_watermark: Offset) -> Option<Offset> {
         let ended = self
             .ended

@@ -1,16 +1,17 @@
-//! The log of one partition: its segments, its tail in memory, its leader epochs and its producers. It does no I/O itself.
+//! The log of one partition: its segments, its tail in memory, its leader epochs and its producers.
+//! It does no I/O itself.
 //!
 //! How to use it:
 //!
-//! - After each call that changes the log, and after `io_done`, submit the operations of `take_io` in order. Call
-//!   `io_done` once for each, in the same order.
-//! - Memory is ahead of storage: `log_end_offset` includes every appended record, `durable_end_offset` only those in
-//!   storage.
-//! - A read of records that are not in memory returns an operation. Submit it, and pass its chunks to `supply`, not to
-//!   `io_done`.
-//! - After a failed write the log drops what is not durable and truncates the storage to the same end. Until that
-//!   succeeds it refuses appends (`storage_failed`). If the truncation fails as well, call `retry_storage` after a
-//!   while.
+//! - After each call that changes the log, and after `io_done`, submit the operations of `take_io`
+//!   in order. Call `io_done` once for each, in the same order.
+//! - Memory is ahead of storage: `log_end_offset` includes every appended record,
+//!   `durable_end_offset` only those in storage.
+//! - A read of records that are not in memory returns an operation. Submit it, and pass its chunks
+//!   to `supply`, not to `io_done`.
+//! - After a failed write the log drops what is not durable and truncates the storage to the same
+//!   end. Until that succeeds it refuses appends (`storage_failed`). If the truncation fails as
+//!   well, call `retry_storage` after a while.
 
 use std::ops::Range;
 
@@ -42,14 +43,16 @@ pub struct AppendInfo {
     pub first_offset: Offset,
     /// Offset of the last record; of the original's when `duplicate`.
     pub last_offset: Offset,
-    /// The time written into the batches, ms; `None` if they keep their own timestamps (`CreateTime`).
+    /// The time written into the batches, ms; `None` if they keep their own timestamps
+    /// (`CreateTime`).
     pub log_append_time: Option<i64>,
     /// The largest timestamp, ms; `None` if the batches have no timestamps.
     pub max_timestamp: Option<i64>,
-    /// True if the batch is a duplicate of one of its producer's last five, and was not appended. The response is that
-    /// of the original batch, and must wait until that one is durable.
+    /// True if the batch is a duplicate of one of its producer's last five, and was not appended.
+    /// The response is that of the original batch, and must wait until that one is durable.
     pub duplicate: bool,
-    /// The base offset of the segment that was opened for the append; of the last one, if a follower opened several.
+    /// The base offset of the segment that was opened for the append; of the last one, if a
+    /// follower opened several.
     pub rolled: Option<Offset>,
 }
 
@@ -119,7 +122,8 @@ pub enum IoOutcome {
         /// The durable end offset, which may be the same as before.
         durable_end_offset: Offset,
     },
-    /// The operation failed. The log dropped what is not durable; none of it was or will be acknowledged.
+    /// The operation failed. The log dropped what is not durable; none of it was or will be
+    /// acknowledged.
     Failed {
         /// The storage's error.
         error: IoError,
@@ -210,8 +214,8 @@ impl PartitionLog {
         self.epochs.epoch_at(offset)
     }
 
-    /// The largest known epoch at or below `epoch` and its exclusive end offset (KIP-101, KIP-279); see
-    /// `EpochCache::end_offset_for`.
+    /// The largest known epoch at or below `epoch` and its exclusive end offset (KIP-101, KIP-279);
+    /// see `EpochCache::end_offset_for`.
     pub fn end_offset_for_epoch(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {
         self.epochs.end_offset_for(epoch, self.log_end)
     }
@@ -246,14 +250,14 @@ impl PartitionLog {
         self.scan.is_some()
     }
 
-    /// How often the log was truncated, also after failed writes. If this changed during a read, `supply` still returns
-    /// correct batches, but perhaps fewer than possible: read again.
+    /// How often the log was truncated, also after failed writes. If this changed during a read,
+    /// `supply` still returns correct batches, but perhaps fewer than possible: read again.
     pub fn truncations(&self) -> u64 {
         self.truncations
     }
 
-    /// Changes when chunks that a reader has kept become void: after a truncation, or when the log no longer knows that their
-    /// records were aborted.
+    /// Changes when chunks that a reader has kept become void: after a truncation, or when the log
+    /// no longer knows that their records were aborted.
     pub fn edition(&self) -> u64 {
         self.truncations + self.aborts_forgotten
     }
@@ -286,14 +290,14 @@ impl PartitionLog {
         }
     }
 
-    /// Begins a leader's epoch at the log end offset, before its first record, as Kafka does when a broker becomes
-    /// leader. The epoch is only in memory until a batch of it is written.
+    /// Begins a leader's epoch at the log end offset, before its first record, as Kafka does when a
+    /// broker becomes leader. The epoch is only in memory until a batch of it is written.
     pub fn begin_epoch(&mut self, epoch: LeaderEpoch) {
         self.epochs.assign(epoch, self.log_end);
     }
 
-    /// Appends batches of a producer or a coordinator, as leader in `epoch`. Checks them, gives them offsets, and
-    /// recognizes duplicates. Appends all batches or none.
+    /// Appends batches of a producer or a coordinator, as leader in `epoch`. Checks them, gives
+    /// them offsets, and recognizes duplicates. Appends all batches or none.
     pub fn append_as_leader<'a>(
         &mut self,
         records: impl Into<NewRecords<'a>>,
@@ -364,8 +368,8 @@ impl PartitionLog {
         self.append(batches.collect(), log_append_time, now)
     }
 
-    /// Appends batches fetched from the leader, which have their offsets and epochs already and must continue the log.
-    /// Appends all or none.
+    /// Appends batches fetched from the leader, which have their offsets and epochs already and
+    /// must continue the log. Appends all or none.
     pub fn append_as_follower(
         &mut self,
         records: &Bytes,
@@ -398,7 +402,8 @@ impl PartitionLog {
             latest = latest.max(facts.epoch);
             found.push(Batch { facts, bytes });
         }
-        // One by one: batches that the leader appended one after another may together be larger than a segment.
+        // One by one: batches that the leader appended one after another may together be larger
+        // than a segment.
         let mut whole: Option<AppendInfo> = None;
         for batch in found {
             let info = self.append(vec![batch], None, now)?;
@@ -425,7 +430,8 @@ impl PartitionLog {
     /// Handles the result of the oldest outstanding operation.
     ///
     /// # Panics
-    /// If no operation is outstanding, or the result is of another kind: the host has broken the order.
+    /// If no operation is outstanding, or the result is of another kind: the host has broken the
+    /// order.
     pub fn io_done(&mut self, result: &IoResult) -> IoOutcome {
         let outstanding = self.queue.pop_outstanding();
         assert!(
@@ -467,8 +473,9 @@ impl PartitionLog {
         }
     }
 
-    /// Reads whole batches, from the one that contains `from` up to offset `up_to` (exclusive) or `bytes_max` bytes.
-    /// With `min_one` the first batch is returned even if it is larger, as in a Kafka fetch.
+    /// Reads whole batches, from the one that contains `from` up to offset `up_to` (exclusive) or
+    /// `bytes_max` bytes. With `min_one` the first batch is returned even if it is larger, as in a
+    /// Kafka fetch.
     pub fn read(
         &self,
         from: Offset,
@@ -632,15 +639,16 @@ impl PartitionLog {
         )
     }
 
-    /// Removes old batches from the tail when it is too large. During a truncation the tail only grows, because storage
-    /// may still have the batches that were cut off.
+    /// Removes old batches from the tail when it is too large. During a truncation the tail only
+    /// grows, because storage may still have the batches that were cut off.
     pub(super) fn evict(&mut self) {
         if self.is_settled() {
             self.tail.evict(self.durable_end, self.config.tail_bytes);
         }
     }
 
-    /// The offset up to which storage agrees with the log: its end, or during a truncation the start of the tail.
+    /// The offset up to which storage agrees with the log: its end, or during a truncation the
+    /// start of the tail.
     pub(super) fn stored_end(&self) -> Offset {
         if self.is_settled() {
             self.log_end

@@ -1,18 +1,19 @@
-//! Idempotence: the last batches of each producer in this log (KIP-98, KIP-360; Kafka 4.1's `ProducerStateManager` and
-//! `ProducerAppendInfo`).
+//! Idempotence: the last batches of each producer in this log (KIP-98, KIP-360; Kafka 4.1's
+//! `ProducerStateManager` and `ProducerAppendInfo`).
 //!
 //! The rules for a batch from a client, if the log has batches of its producer:
 //! - a lower epoch than the known one is refused;
 //! - a higher epoch must start at sequence 0;
 //! - in the same epoch the first sequence must follow the last one (after `i32::MAX` comes 0);
-//! - a batch with the epoch and exactly the sequences of one of the producer's last five batches is a duplicate, and gets
-//!   the response of the original.
+//! - a batch with the epoch and exactly the sequences of one of the producer's last five batches is
+//!   a duplicate, and gets the response of the original.
 //!
-//! An unknown producer may start at any sequence, because all its records may have been deleted. (Before 2.4 Kafka
-//! answered `UNKNOWN_PRODUCER_ID`; there is no such error here.) A follower does not check these rules, because the
-//! leader has done so.
+//! An unknown producer may start at any sequence, because all its records may have been deleted.
+//! (Before 2.4 Kafka answered `UNKNOWN_PRODUCER_ID`; there is no such error here.) A follower does
+//! not check these rules, because the leader has done so.
 //!
-//! The row of each new segment contains a snapshot of this state. All numbers are big-endian; an absent one is -1:
+//! The row of each new segment contains a snapshot of this state. All numbers are big-endian; an
+//! absent one is -1:
 //!
 //! ```text
 //! u32 producers, then for each, ascending by id:
@@ -26,8 +27,8 @@
 //!
 //! Before transactions, a snapshot had neither the third line nor the last two.
 //!
-//! Kafka's snapshot files have only the last batch of each producer. This snapshot has all five, so that a retry after
-//! a restart is still recognised.
+//! Kafka's snapshot files have only the last batch of each producer. This snapshot has all five, so
+//! that a retry after a restart is still recognised.
 
 use std::collections::VecDeque;
 
@@ -104,8 +105,8 @@ impl ProducerEntry {
         self.batches.iter()
     }
 
-    /// True if the batch that ends at `offset` is the producer's last, or its last marker. Compaction keeps both: they have
-    /// the producer's last sequence number and epoch.
+    /// True if the batch that ends at `offset` is the producer's last, or its last marker.
+    /// Compaction keeps both: they have the producer's last sequence number and epoch.
     pub(super) fn is_last(&self, offset: Offset) -> bool {
         self.batches
             .back()
@@ -142,7 +143,8 @@ impl ProducerState {
         entry.batches.iter().find(same).copied()
     }
 
-    /// Checks the batches of one append from a client, in order, by the rules above. Does not change the state.
+    /// Checks the batches of one append from a client, in order, by the rules above. Does not
+    /// change the state.
     pub fn check<'a>(
         &self,
         batches: impl IntoIterator<Item = &'a BatchFacts>,
@@ -235,7 +237,8 @@ impl ProducerState {
             .collect()
     }
 
-    /// Removes producers whose last batch is older than `after` at `now_ms`, unless they have an open transaction.
+    /// Removes producers whose last batch is older than `after` at `now_ms`, unless they have an
+    /// open transaction.
     pub fn expire(&mut self, now_ms: i64, after: Duration) {
         let after = i64::try_from(after.as_millis()).unwrap_or(i64::MAX);
         self.producers.retain(|_, entry| {
@@ -248,7 +251,8 @@ impl ProducerState {
         self.unstable.first_open()
     }
 
-    /// The first offset of the transactions that are open, or whose markers are not below `high_watermark`.
+    /// The first offset of the transactions that are open, or whose markers are not below
+    /// `high_watermark`.
     pub(super) fn first_unstable(&self, high_watermark: Offset) -> Option<Offset> {
         self.unstable.first(high_watermark)
     }
@@ -349,7 +353,8 @@ impl ProducerState {
     }
 }
 
-/// Refuses records outside the producer's open transaction, and markers of a coordinator that was replaced.
+/// Refuses records outside the producer's open transaction, and markers of a coordinator that was
+/// replaced.
 fn check_txn(known: &ProducerEntry, producer: &ProducerFacts) -> Result<(), AppendError> {
     match producer.txn {
         TxnRole::None if known.txn_start.is_some() && producer.epoch == known.epoch => {
@@ -394,7 +399,8 @@ fn check_one(
     };
     match expected {
         Some(expected) if expected == first => Ok(()),
-        // After a control batch the epoch is known but has no sequence yet: it starts at 0, as in Kafka.
+        // After a control batch the epoch is known but has no sequence yet: it starts at 0, as in
+        // Kafka.
         None if first == 0 => Ok(()),
         _ => Err(AppendError::OutOfOrderSequence {
             producer_id: producer.id,

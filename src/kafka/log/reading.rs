@@ -1,4 +1,5 @@
-//! Turns chunks from storage into the result of a read: whole batches, checked, without a gap between them.
+//! Turns chunks from storage into the result of a read: whole batches, checked, without a gap
+//! between them.
 
 use std::ops::Range;
 
@@ -12,8 +13,8 @@ use crate::io::Chunk;
 use tabmq_base::types::Offset;
 use tabmq_protocol::batch::{self, BatchHeader};
 
-/// Storage is damaged: a chunk is missing or has changed. Remedy: read it from another replica. Records after the
-/// damage can be read (`CORRUPT_MESSAGE`).
+/// Storage is damaged: a chunk is missing or has changed. Remedy: read it from another replica.
+/// Records after the damage can be read (`CORRUPT_MESSAGE`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Damaged {
     /// The first damaged offset.
@@ -22,15 +23,16 @@ pub struct Damaged {
     pub next: Option<Offset>,
 }
 
-/// For chunks that are kept before the log gets them: empties those whose offsets newer records have.
+/// For chunks that are kept before the log gets them: empties those whose offsets newer records
+/// have.
 pub fn without_superseded(log: &PartitionLog, chunks: &[Chunk]) -> Vec<Chunk> {
     log.without_superseded(chunks)
 }
 
 impl PartitionLog {
-    /// Makes the result of `read` from chunks that were read from storage, with the same arguments. It ends early at
-    /// damage, and may be shorter if the end of the log has left memory in the meantime. Do not pass chunks that were
-    /// read before a truncation.
+    /// Makes the result of `read` from chunks that were read from storage, with the same arguments.
+    /// It ends early at damage, and may be shorter if the end of the log has left memory in the
+    /// meantime. Do not pass chunks that were read before a truncation.
     pub fn supply(
         &self,
         chunks: &[Chunk],
@@ -60,8 +62,8 @@ impl PartitionLog {
         }
     }
 
-    /// Empties a chunk that has become readable again after newer records have got its offsets, which it would hide. Such a
-    /// chunk left a hole of one offset at the end of its segment.
+    /// Empties a chunk that has become readable again after newer records have got its offsets,
+    /// which it would hide. Such a chunk left a hole of one offset at the end of its segment.
     pub(super) fn without_superseded(&self, chunks: &[Chunk]) -> Vec<Chunk> {
         let mut chunks = chunks.to_vec();
         for chunk in &mut chunks {
@@ -138,7 +140,8 @@ impl PartitionLog {
         )
     }
 
-    /// Adds batches to `picked`. True if a limit ended it, false if the next batch is missing or damaged.
+    /// Adds batches to `picked`. True if a limit ended it, false if the next batch is missing or
+    /// damaged.
     fn pick(
         &self,
         picked: &mut Picked,
@@ -168,8 +171,9 @@ impl PartitionLog {
                 }
                 let fits = picked.size + range.len() <= bytes_max || (picked.size == 0 && min_one);
                 if !fits || header.next_offset() > up_to {
-                    // If the first batch is damaged, its length and end may be wrong: that is damage, not a limit.
-                    // Otherwise the reader would try this batch again for ever.
+                    // If the first batch is damaged, its length and end may be wrong: that is
+                    // damage, not a limit. Otherwise the reader would try this batch again for
+                    // ever.
                     end = Some(picked.size > 0 || is_whole(chunk, range));
                     break;
                 }
@@ -220,7 +224,8 @@ impl PartitionLog {
             .is_none_or(|segment| segment.sealed)
     }
 
-    /// True if the offsets from `at` to `next` (exclusive) may be missing, because all their segments are sparse.
+    /// True if the offsets from `at` to `next` (exclusive) may be missing, because all their
+    /// segments are sparse.
     fn may_lack(&self, at: Offset, next: Offset) -> bool {
         let first = self
             .segments

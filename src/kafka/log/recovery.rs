@@ -1,8 +1,10 @@
-//! Opens a log. The rows describe its closed segments; the chunks of the last segment are scanned, from its
-//! checkpoint on if it has one. Each scanned batch is checked: its checksum, its offset, and its leader epoch.
+//! Opens a log. The rows describe its closed segments; the chunks of the last segment are scanned,
+//! from its checkpoint on if it has one. Each scanned batch is checked: its checksum, its offset,
+//! and its leader epoch.
 //!
-//! Only a torn write is cut off: a last chunk that lacks its end, unless its records are known to have been stored. All other
-//! damage stays in storage as a hole (`holes.rs`). The metadata log is of no use with a hole, and is cut at its first fault.
+//! Only a torn write is cut off: a last chunk that lacks its end, unless its records are known to
+//! have been stored. All other damage stays in storage as a hole (`holes.rs`). The metadata log is
+//! of no use with a hole, and is cut at its first fault.
 
 use std::ops::Range;
 
@@ -28,7 +30,8 @@ use tabmq_base::time::Instant;
 use tabmq_base::types::{LeaderEpoch, LogId, Offset};
 use tabmq_protocol::batch::{self, BatchError};
 
-/// How many bytes of a log's end are kept in memory while it is opened. Its configuration applies afterwards.
+/// How many bytes of a log's end are kept in memory while it is opened. Its configuration applies
+/// afterwards.
 const OPENING_TAIL_BYTES: usize = 64 * 1024;
 /// The same for a partition while the other logs are opened, which may be thousands.
 const WAITING_TAIL_BYTES: usize = 8 * 1024;
@@ -50,7 +53,8 @@ pub enum CutReason {
         /// The epoch found.
         found: LeaderEpoch,
     },
-    /// The row of a segment is unreadable: its producer snapshot, epochs and indexes are lost. Nothing was truncated.
+    /// The row of a segment is unreadable: its producer snapshot, epochs and indexes are lost.
+    /// Nothing was truncated.
     UnreadableRow {
         /// The segment's base offset.
         base: Offset,
@@ -105,8 +109,8 @@ impl std::fmt::Display for CutReason {
     }
 }
 
-/// A log that is being opened. It takes the chunks one after another and keeps only the last ones, however large the
-/// segment is.
+/// A log that is being opened. It takes the chunks one after another and keeps only the last ones,
+/// however large the segment is.
 #[derive(Debug, Clone, Default)]
 pub struct LogOpening {
     rows: Vec<SegmentRow>,
@@ -179,7 +183,8 @@ impl LogOpening {
         Some(checkpoint.at)
     }
 
-    /// Scans the next chunks of the last segment, ascending. If the log has no rows, pass all its chunks.
+    /// Scans the next chunks of the last segment, ascending. If the log has no rows, pass all its
+    /// chunks.
     pub fn scan(&mut self, id: LogId, chunks: Vec<Chunk>, now: Instant) {
         self.chunks.extend(chunks);
         // Snapshots are not a log: they stay as they are.
@@ -196,12 +201,14 @@ impl LogOpening {
         }
     }
 
-    /// Declares that the records below `end` were stored whole, so that damage to them is no torn write.
+    /// Declares that the records below `end` were stored whole, so that damage to them is no torn
+    /// write.
     pub fn note_stored(&mut self, end: Offset) {
         self.stored_end = self.stored_end.max(end);
     }
 
-    /// Declares that the storage has lost these offsets. They may be in a part of the log that is not scanned.
+    /// Declares that the storage has lost these offsets. They may be in a part of the log that is
+    /// not scanned.
     pub fn note_missing(&mut self, offsets: Range<Offset>) {
         self.missing.push(offsets);
     }
@@ -220,7 +227,8 @@ impl LogOpening {
             .is_some_and(|(log, cut)| cut.is_some() || !log.holes().is_empty())
     }
 
-    /// True if the log ends with a fault that an interrupted write explains, and its storage knows of no loss.
+    /// True if the log ends with a fault that an interrupted write explains, and its storage knows
+    /// of no loss.
     pub fn is_torn(&self) -> bool {
         let Some((log, Some(cut))) = self.scanned.as_deref() else {
             return false;
@@ -278,9 +286,11 @@ impl LogOpening {
     }
 }
 
-/// A lost segment row takes the outcomes of transactions with it. A second scan, from the segment before, finds them again.
+/// A lost segment row takes the outcomes of transactions with it. A second scan, from the segment
+/// before, finds them again.
 pub trait Rescan {
-    /// The offset from which `rescan` needs all chunks, if a row is lost. Call it after the first scan.
+    /// The offset from which `rescan` needs all chunks, if a row is lost. Call it after the first
+    /// scan.
     fn begin_rescan(&mut self, id: LogId, now: Instant) -> Option<Offset>;
 
     /// As `LogOpening::scan`.
@@ -315,8 +325,9 @@ impl Rescan for LogOpening {
 }
 
 impl PartitionLog {
-    /// Opens a log from its stored rows and chunks; a new log from `RecoveredLog::default()`. Returns the log, the
-    /// operations to submit (call `io_done` for each), and the faults that were found, except for `holes`.
+    /// Opens a log from its stored rows and chunks; a new log from `RecoveredLog::default()`.
+    /// Returns the log, the operations to submit (call `io_done` for each), and the faults that
+    /// were found, except for `holes`.
     pub fn recover(
         id: LogId,
         config: LogConfig,
@@ -434,8 +445,8 @@ impl PartitionLog {
         self.damage.without_rows = Some(start..next.unwrap_or(self.log_end));
     }
 
-    /// The log as its rows describe it, before its last segment is scanned. `chunks` are the first ones to
-    /// scan.
+    /// The log as its rows describe it, before its last segment is scanned. `chunks` are the first
+    /// ones to scan.
     fn of_rows(id: LogId, rows: &[SegmentRow], chunks: &[Chunk], now: Instant) -> PartitionLog {
         let Rows {
             mut segments,
@@ -443,7 +454,8 @@ impl PartitionLog {
             log_start,
             mut checkpoint,
         } = Rows::read(rows, now);
-        // The next append replaces the row of a checkpoint without a chunk, which would be wrong for other batches.
+        // The next append replaces the row of a checkpoint without a chunk, which would be wrong
+        // for other batches.
         let stale =
             checkpoint.take_if(|checkpoint| chunks.iter().all(|chunk| chunk.base != checkpoint.at));
         let row_written = !segments.is_empty() && stale.is_none();
@@ -455,8 +467,8 @@ impl PartitionLog {
         let (start, facts) = checkpoint
             .as_ref()
             .map_or((base, Default::default()), |of| (of.at, of.facts));
-        // Epochs that begin in the scanned part come from its batches, because after an interrupted write the row may be
-        // there without the batches.
+        // Epochs that begin in the scanned part come from its batches, because after an interrupted
+        // write the row may be there without the batches.
         epochs.truncate_from_end(start.max(base.plus(1)));
         let mut producers = ProducerState::default();
         if let Some(active) = segments.last_mut() {
@@ -574,7 +586,8 @@ impl PartitionLog {
             let batch = entry
                 .map_err(CutReason::CorruptBatch)
                 .and_then(|(_, range)| {
-                    // Not copied: the chunk is a stored value of its own, so a reference keeps nothing larger in memory.
+                    // Not copied: the chunk is a stored value of its own, so a reference keeps
+                    // nothing larger in memory.
                     self.check_stored(chunk.bytes.slice(range))
                 });
             match batch {
@@ -622,8 +635,8 @@ impl PartitionLog {
         self.evict();
     }
 
-    /// Deletes segments below the log start offset again. They exist if the broker crashed between writing the new row
-    /// and deleting them.
+    /// Deletes segments below the log start offset again. They exist if the broker crashed between
+    /// writing the new row and deleting them.
     fn drop_deleted_segments(&mut self) {
         let gone = self
             .segments
@@ -695,8 +708,8 @@ impl Rows {
     }
 }
 
-/// A segment without its row. It may have any timestamp (else look-ups by time would skip it), missing offsets, and chunks
-/// without a seal.
+/// A segment without its row. It may have any timestamp (else look-ups by time would skip it),
+/// missing offsets, and chunks without a seal.
 fn unknown_segment(base: Offset, now: Instant) -> Segment {
     let mut segment = Segment::open(base, now, ProducerState::default().encode());
     segment.facts.max_timestamp = Some(i64::MAX);

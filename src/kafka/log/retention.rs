@@ -1,5 +1,6 @@
-//! Deletes a log's oldest segments by age and by size (Kafka's `UnifiedLog.deleteOldSegments`). Only whole segments
-//! below the high watermark are deleted. An active segment that is too old is closed first.
+//! Deletes a log's oldest segments by age and by size (Kafka's `UnifiedLog.deleteOldSegments`).
+//! Only whole segments below the high watermark are deleted. An active segment that is too old is
+//! closed first.
 
 use super::partition_log::PartitionLog;
 use super::segment::Segment;
@@ -29,8 +30,8 @@ pub struct Expired {
 }
 
 impl PartitionLog {
-    /// Deletes the segments that have expired, below `high_watermark`. `None` if there are none, and while storage
-    /// fails or a truncation is in progress: call again later.
+    /// Deletes the segments that have expired, below `high_watermark`. `None` if there are none,
+    /// and while storage fails or a truncation is in progress: call again later.
     pub fn retain(&mut self, now: Instant, high_watermark: Offset) -> Option<Expired> {
         if !self.config.delete {
             return None;

@@ -1,6 +1,7 @@
-//! The format of a stored chunk: record batches, followed by a *seal*. The seal has a checksum of the fields that a
-//! batch's own CRC does not cover: base offset, length, leader epoch and magic. (The CRC leaves them out so that a
-//! leader can set them.) Without the seal, damage to these fields would not be noticed.
+//! The format of a stored chunk: record batches, followed by a *seal*. The seal has a checksum of
+//! the fields that a batch's own CRC does not cover: base offset, length, leader epoch and magic.
+//! (The CRC leaves them out so that a leader can set them.) Without the seal, damage to these
+//! fields would not be noticed.
 //!
 //! ```text
 //! whole record batches
@@ -9,8 +10,9 @@
 //! 4       "SEAL"
 //! ```
 //!
-//! Numbers are big-endian. The first versions of tabmq wrote chunks without a seal, which can still be read. The row of
-//! a segment says if all its chunks are sealed; in such a segment, a chunk without a seal has lost its end.
+//! Numbers are big-endian. The first versions of tabmq wrote chunks without a seal, which can still
+//! be read. The row of a segment says if all its chunks are sealed; in such a segment, a chunk
+//! without a seal has lost its end.
 
 use std::ops::Range;
 
@@ -52,8 +54,8 @@ pub(super) fn seal<'a>(base: Offset, batches: impl Iterator<Item = &'a Bytes> + 
     }
 }
 
-/// A chunk's batches with their byte ranges. Ends with an error at the first batch whose header is damaged; records are
-/// not checked. `sealed`: the chunk must have a seal.
+/// A chunk's batches with their byte ranges. Ends with an error at the first batch whose header is
+/// damaged; records are not checked. `sealed`: the chunk must have a seal.
 pub fn stored_batches(
     chunk: &Chunk,
     sealed: bool,

@@ -1,8 +1,9 @@
-//! The data that the log keeps about a segment in addition to its chunks, and the row in which it is stored.
+//! The data that the log keeps about a segment in addition to its chunks, and the row in which it
+//! is stored.
 //!
-//! The row is written when the segment is opened and when it is closed, and also when the log start offset moves within
-//! the active segment, for a checkpoint, and after each slice of a cleaning. All numbers are big-endian; an absent
-//! timestamp or offset is -1:
+//! The row is written when the segment is opened and when it is closed, and also when the log start
+//! offset moves within the active segment, for a checkpoint, and after each slice of a cleaning.
+//! All numbers are big-endian; an absent timestamp or offset is -1:
 //!
 //! ```text
 //! at  bytes  field
@@ -28,8 +29,9 @@
 //!         8  the end: the next segment's base, which shows if its row is missing     (only in version 5)
 //! ```
 //!
-//! With these rows, opening a log needs to scan only the chunks of the last segment. A row of version 4 is open, but has
-//! the sums, epochs, index and aborted transactions below its checkpoint (`checkpoint.rs`).
+//! With these rows, opening a log needs to scan only the chunks of the last segment. A row of
+//! version 4 is open, but has the sums, epochs, index and aborted transactions below its checkpoint
+//! (`checkpoint.rs`).
 
 use bytes::{BufMut, Bytes, BytesMut};
 
@@ -91,7 +93,8 @@ pub(super) enum Trailer {
     End(Offset),
 }
 
-/// A point of the sparse time index: no batch of the segment below `offset` has a timestamp above `timestamp`.
+/// A point of the sparse time index: no batch of the segment below `offset` has a timestamp above
+/// `timestamp`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TimeIndexEntry {
     /// The largest timestamp below `offset`, ms.
@@ -115,8 +118,8 @@ pub struct Segment {
     pub aborted: Vec<AbortedTxn>,
     /// The producer state at `base`, encoded.
     pub producers_at_base: Bytes,
-    /// True if offsets may be missing, because this broker or the leader has compacted the segment. In any other
-    /// segment, a gap is damage.
+    /// True if offsets may be missing, because this broker or the leader has compacted the segment.
+    /// In any other segment, a gap is damage.
     pub sparse: bool,
     /// True if all its chunks are sealed (see `seal.rs`).
     pub sealed: bool,
@@ -154,7 +157,8 @@ impl Segment {
         self.facts.note(batch);
     }
 
-    /// Merges this segment and the next one, both clean, into one that ends at `end`. `None` if it would be too large.
+    /// Merges this segment and the next one, both clean, into one that ends at `end`. `None` if it
+    /// would be too large.
     pub(super) fn merged_with(
         &self,
         next: &Segment,
@@ -218,7 +222,8 @@ impl Segment {
             .map_or(self.base, |entry| entry.offset)
     }
 
-    /// The bytes between two entries of the time index. A segment has at most about a thousand entries.
+    /// The bytes between two entries of the time index. A segment has at most about a thousand
+    /// entries.
     pub fn index_bytes(segment_bytes: u64) -> u64 {
         (segment_bytes / 1024).max(64 * 1024)
     }
@@ -507,7 +512,8 @@ mod tests {
             start: Offset(10),
         }];
         let row = segment.encode(true, Offset(4), &epochs).bytes;
-        // Version 2 has no aborted transactions, and version 1 no offset up to which the segment is compacted.
+        // Version 2 has no aborted transactions, and version 1 no offset up to which the segment is
+        // compacted.
         let body = &row[5..row.len() - 4];
         for (version, body) in [(1, [&body[..25], &body[33..]].concat()), (2, body.to_vec())] {
             let bytes = [&[version], &crc32c(&body).to_be_bytes()[..], &body].concat();

@@ -1,6 +1,6 @@
-//! The end of the log in memory: the newest batches, grouped by chunk, and the state of the log before the first of
-//! them. The tail serves reads without I/O. With the state before it, the log can rebuild its indexes for any offset in
-//! the tail, which truncations and failed writes need.
+//! The end of the log in memory: the newest batches, grouped by chunk, and the state of the log
+//! before the first of them. The tail serves reads without I/O. With the state before it, the log
+//! can rebuild its indexes for any offset in the tail, which truncations and failed writes need.
 //!
 //! The tail always has every batch that is not durable. It begins where a chunk in storage begins.
 
@@ -122,8 +122,8 @@ impl Tail {
         }
     }
 
-    /// Removes chunks below `durable_end`, oldest first, until the tail has at most `bytes_max` bytes. The last chunk
-    /// stays.
+    /// Removes chunks below `durable_end`, oldest first, until the tail has at most `bytes_max`
+    /// bytes. The last chunk stays.
     pub fn evict(&mut self, durable_end: Offset, bytes_max: usize) {
         while self.size > bytes_max && self.chunks.len() > 1 {
             match self.chunks.front() {
@@ -201,7 +201,8 @@ impl Tail {
         self.start
     }
 
-    /// The producer state at the tail's end, and the sums of the segment that begins at `segment_base`, up to there.
+    /// The producer state at the tail's end, and the sums of the segment that begins at
+    /// `segment_base`, up to there.
     pub fn state_at_end(&self, segment_base: Offset) -> (ProducerState, SegmentFacts) {
         let mut state = self.before.clone();
         self.chunks
@@ -216,8 +217,9 @@ impl Tail {
         (state.producers, facts)
     }
 
-    /// Whole batches, from the one that contains `from` up to offset `up_to` (exclusive) or `bytes_max` bytes. With
-    /// `min_one` the first batch is returned even if it is larger. `None` if the tail begins above `from`.
+    /// Whole batches, from the one that contains `from` up to offset `up_to` (exclusive) or
+    /// `bytes_max` bytes. With `min_one` the first batch is returned even if it is larger. `None`
+    /// if the tail begins above `from`.
     pub fn read(
         &self,
         from: Offset,

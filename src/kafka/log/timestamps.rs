@@ -1,6 +1,6 @@
-//! Finds the first record at or after a timestamp (ListOffsets). The largest timestamp of each segment and its sparse
-//! time index give an offset shortly before it. From there the batches are scanned, in memory or, in slices, from
-//! storage.
+//! Finds the first record at or after a timestamp (ListOffsets). The largest timestamp of each
+//! segment and its sparse time index give an offset shortly before it. From there the batches are
+//! scanned, in memory or, in slices, from storage.
 
 use bytes::Bytes;
 
@@ -32,7 +32,8 @@ pub enum TimestampLookup {
     Found(TimestampOffset),
     /// All records are older than the timestamp.
     NotFound,
-    /// The records are not in memory. Submit `op`, then pass its chunks and `at` to `resume_timestamp_lookup`.
+    /// The records are not in memory. Submit `op`, then pass its chunks and `at` to
+    /// `resume_timestamp_lookup`.
     NeedsIo {
         /// The read to submit.
         op: IoOp,
@@ -42,7 +43,8 @@ pub enum TimestampLookup {
 }
 
 impl PartitionLog {
-    /// The largest timestamp in the log, ms. Pass it to `offset_for_timestamp` to find the first record that has it.
+    /// The largest timestamp in the log, ms. Pass it to `offset_for_timestamp` to find the first
+    /// record that has it.
     pub fn max_timestamp(&self) -> Option<i64> {
         self.segments
             .iter()
@@ -55,8 +57,8 @@ impl PartitionLog {
         self.lookup(timestamp, up_to, self.log_start)
     }
 
-    /// Continues a look-up with the chunks that it needed, and with the same `timestamp` and `up_to`. Call it before
-    /// `io_done` of later operations.
+    /// Continues a look-up with the chunks that it needed, and with the same `timestamp` and
+    /// `up_to`. Call it before `io_done` of later operations.
     pub fn resume_timestamp_lookup(
         &self,
         timestamp: i64,
@@ -122,7 +124,8 @@ impl PartitionLog {
             .batches()
             .filter(|b| b.facts.next > at && b.facts.max_timestamp >= timestamp);
         for candidate in later {
-            // A broker paces the results of storage. So one request can't decompress batches of many partitions at once.
+            // A broker paces the results of storage. So one request can't decompress batches of
+            // many partitions at once.
             let header = batch::BatchHeader::parse(&candidate.bytes).ok();
             let is_stored = candidate.facts.next <= self.durable_end.min(self.stored_end());
             if let Some(header) =
@@ -145,8 +148,8 @@ impl PartitionLog {
         TimestampLookup::NotFound
     }
 
-    /// The first record at or after `timestamp` in a batch. If the records cannot be read, this is the batch's first
-    /// offset, so that a consumer that starts there misses nothing.
+    /// The first record at or after `timestamp` in a batch. If the records cannot be read, this is
+    /// the batch's first offset, so that a consumer that starts there misses nothing.
     fn first_in(&self, bytes: Bytes, timestamp: i64, up_to: Offset) -> Option<TimestampLookup> {
         let header = batch::BatchHeader::parse(&bytes).ok()?;
         let (offset, timestamp) = match records::decode_records(&bytes) {

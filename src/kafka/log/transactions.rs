@@ -1,6 +1,7 @@
-//! Transactions in a log (KIP-98; Kafka's `ProducerStateManager` and `TransactionIndex`). A transaction is *open* from
-//! its producer's first transactional batch to the marker that ends it. Consumers with `read_committed` read up to the
-//! last stable offset, and skip the records of the aborted transactions that the log lists for them.
+//! Transactions in a log (KIP-98; Kafka's `ProducerStateManager` and `TransactionIndex`). A
+//! transaction is *open* from its producer's first transactional batch to the marker that ends it.
+//! Consumers with `read_committed` read up to the last stable offset, and skip the records of the
+//! aborted transactions that the log lists for them.
 
 use super::batch_facts::BatchFacts;
 use super::open_transactions::{AbortedTxn, EndedTxn};
@@ -9,8 +10,8 @@ use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::types::Offset;
 
 impl PartitionLog {
-    /// The last stable offset: every transaction with records below it has ended, and the markers are below
-    /// `high_watermark`.
+    /// The last stable offset: every transaction with records below it has ended, and the markers
+    /// are below `high_watermark`.
     pub fn last_stable_offset(&self, high_watermark: Offset) -> Offset {
         let unstable = self.producers.first_unstable(high_watermark);
         match unstable.filter(|_| !mutated(Mutation::ReadOpenTransactions)) {
@@ -22,7 +23,8 @@ impl PartitionLog {
 
     /// The aborted transactions with records between `from` and `to` (exclusive).
     pub fn aborted_between(&self, from: Offset, to: Offset) -> Vec<AbortedTxn> {
-        // A marker is at or above `from` only in the segment that contains `from` and in later ones.
+        // A marker is at or above `from` only in the segment that contains `from` and in later
+        // ones.
         let first = self
             .segments
             .partition_point(|segment| segment.base <= from)

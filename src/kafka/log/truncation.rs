@@ -1,10 +1,12 @@
-//! Truncates the end of a log, when it diverges from the leader's log or after a failed write. Deletes the beginning of
-//! a log, for retention and DeleteRecords.
+//! Truncates the end of a log, when it diverges from the leader's log or after a failed write.
+//! Deletes the beginning of a log, for retention and DeleteRecords.
 //!
-//! A truncation to an offset in the tail needs no bytes from storage. A truncation below the tail takes two steps:
+//! A truncation to an offset in the tail needs no bytes from storage. A truncation below the tail
+//! takes two steps:
 //!
-//! 1. It reads, in slices, from the start of the segment that becomes the active one up to the new end. This rebuilds
-//!    the producer state and the segment's sums, and finds the beginning of the chunk that contains the new end.
+//! 1. It reads, in slices, from the start of the segment that becomes the active one up to the new
+//!    end. This rebuilds the producer state and the segment's sums, and finds the beginning of the
+//!    chunk that contains the new end.
 //! 2. It truncates the storage, and replaces that chunk by its beginning.
 //!
 //! In the meantime the log already has its new end: reads below it go on, and appends are refused
@@ -41,15 +43,16 @@ pub(super) struct Scan {
 
 enum ScanStep {
     More,
-    /// The batches that stay of the chunk that contains the new end; empty if the new end is between two chunks.
+    /// The batches that stay of the chunk that contains the new end; empty if the new end is
+    /// between two chunks.
     Found(Vec<Batch>),
 }
 
 impl PartitionLog {
-    /// Truncates the log to `offset`. A batch that contains `offset` is removed as a whole. Does nothing if `offset` is
-    /// at or above the log end offset. If it is below the log start offset, the log becomes empty and begins at
-    /// `offset`, as in Kafka. Returns the log end offset; while `is_truncating` is true, it may still decrease to the
-    /// beginning of a batch.
+    /// Truncates the log to `offset`. A batch that contains `offset` is removed as a whole. Does
+    /// nothing if `offset` is at or above the log end offset. If it is below the log start offset,
+    /// the log becomes empty and begins at `offset`, as in Kafka. Returns the log end offset; while
+    /// `is_truncating` is true, it may still decrease to the beginning of a batch.
     pub fn truncate_to(&mut self, offset: Offset) -> Offset {
         self.damage.truncate_from_end(offset);
         // The damage of a lost row may begin below the log start offset.
@@ -68,16 +71,18 @@ impl PartitionLog {
         self.log_end
     }
 
-    /// Empties the log and lets it begin at `offset`. For a follower whose log ends before the leader's log begins.
+    /// Empties the log and lets it begin at `offset`. For a follower whose log ends before the
+    /// leader's log begins.
     pub fn truncate_fully_and_start_at(&mut self, offset: Offset) {
         if !self.deleted {
             self.restart_at(offset);
         }
     }
 
-    /// Raises the log start offset to `offset` (at most the durable end) and deletes the segments below it. Returns the
-    /// log start offset: unchanged while storage fails or a truncation or cleaning is in progress (try again later).
-    /// The caller ensures that `offset` is at most the high watermark.
+    /// Raises the log start offset to `offset` (at most the durable end) and deletes the segments
+    /// below it. Returns the log start offset: unchanged while storage fails or a truncation or
+    /// cleaning is in progress (try again later). The caller ensures that `offset` is at most the
+    /// high watermark.
     pub fn delete_before(&mut self, offset: Offset, now: Instant) -> Offset {
         let offset = offset.min(self.durable_end);
         // Deleting whole segments frees space much faster.
@@ -97,7 +102,8 @@ impl PartitionLog {
         self.epochs.truncate_from_start(offset);
         self.damage.truncate_from_start(offset);
         if offset == self.log_end && self.active().facts.size_bytes > 0 {
-            // All records are deleted, so a new segment is opened and the active one is deleted as a whole, as in Kafka.
+            // All records are deleted, so a new segment is opened and the active one is deleted as
+            // a whole, as in Kafka.
             self.roll(now);
         } else {
             let row = self.open_row();
@@ -116,9 +122,10 @@ impl PartitionLog {
         self.log_start
     }
 
-    /// Like `delete_before`, but deletes single chunks of the active segment too, if the chunk that contains `offset`
-    /// is in memory. For a log that never gets a second segment. Row and chunks change in one transaction. Returns the
-    /// log start offset: unchanged while a write failure, a truncation or a cleaning is in progress (try again later).
+    /// Like `delete_before`, but deletes single chunks of the active segment too, if the chunk that
+    /// contains `offset` is in memory. For a log that never gets a second segment. Row and chunks
+    /// change in one transaction. Returns the log start offset: unchanged while a write failure, a
+    /// truncation or a cleaning is in progress (try again later).
     pub fn trim_before(&mut self, offset: Offset) -> Offset {
         let offset = offset.min(self.durable_end);
         if offset <= self.log_start || self.deleted || !self.is_settled() || self.is_cleaning() {
@@ -154,7 +161,8 @@ impl PartitionLog {
         self.log_start
     }
 
-    /// Deletes the whole log. Later appends are refused. The owner may drop the log once `io_idle` is true.
+    /// Deletes the whole log. Later appends are refused. The owner may drop the log once `io_idle`
+    /// is true.
     pub fn delete_all(&mut self) {
         if !self.deleted {
             self.abort_cleaning();
@@ -165,7 +173,8 @@ impl PartitionLog {
         }
     }
 
-    /// Tries the truncation after a failed write again. Call it on a timer while `storage_failed` is true.
+    /// Tries the truncation after a failed write again. Call it on a timer while `storage_failed`
+    /// is true.
     pub fn retry_storage(&mut self) {
         match (self.failed && self.queue.is_idle(), self.deleted) {
             (true, true) => self.queue.delete_log(),
@@ -185,7 +194,8 @@ impl PartitionLog {
         if self.scan.is_none() {
             self.cut_memory(self.durable_end);
         }
-        // The first truncation of the storage is submitted at once. If it fails as well, the owner calls `retry_storage`.
+        // The first truncation of the storage is submitted at once. If it fails as well, the owner
+        // calls `retry_storage`.
         if !known {
             self.queue_cut();
         }
@@ -297,7 +307,8 @@ impl PartitionLog {
         self.queue.clamp(end);
     }
 
-    /// Queues a truncation of the storage to the end in memory, or the next read of the scan if there is one.
+    /// Queues a truncation of the storage to the end in memory, or the next read of the scan if
+    /// there is one.
     pub(super) fn queue_cut(&mut self) {
         if let Some(scan) = &self.scan {
             self.queue.scan(scan.at, SCAN_BYTES);
@@ -305,7 +316,8 @@ impl PartitionLog {
         }
         // The last chunk is written again, because in storage it may end above the new end.
         let first_base = self.first_base();
-        // A large chunk has only one batch, so it does not. Writing it again would use up the reserve of a full storage.
+        // A large chunk has only one batch, so it does not. Writing it again would use up the
+        // reserve of a full storage.
         let is_stored =
             |chunk: &TailChunk| chunk.size > CHUNK_BYTES_MAX && chunk.next <= self.durable_end;
         let keep = self
@@ -340,10 +352,12 @@ impl Scan {
         let before = self.at;
         for chunk in chunks {
             if self.sparse && chunk.base < self.at {
-                // This chunk is below `at`: a read whose offset falls into a gap returns the chunk before it.
+                // This chunk is below `at`: a read whose offset falls into a gap returns the chunk
+                // before it.
                 continue;
             }
-            // Chunks are missing in storage, or all others are above the new end: the log ends here.
+            // Chunks are missing in storage, or all others are above the new end: the log ends
+            // here.
             if chunk.base != self.at && !(self.sparse && chunk.base < self.to) {
                 return ScanStep::Found(Vec::new());
             }

@@ -1,4 +1,5 @@
-//! Which batches of a fetch response belong to aborted transactions. Only the response says so, and only for `read_committed`.
+//! Which batches of a fetch response belong to aborted transactions. Only the response says so, and
+//! only for `read_committed`.
 
 use super::batch::BatchHeader;
 use super::messages::fetch_response::AbortedTransaction;
@@ -6,8 +7,8 @@ use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::{SortedSet, sort_short};
 use tabmq_base::types::ProducerId;
 
-/// The aborted transactions of a response, which a broker lists for `read_committed`. Each begins at its first offset, and
-/// ends at its producer's next marker.
+/// The aborted transactions of a response, which a broker lists for `read_committed`. Each begins
+/// at its first offset, and ends at its producer's next marker.
 pub struct Aborted {
     /// Those that begin later, the next one last.
     later: Vec<AbortedTransaction>,

@@ -1,4 +1,5 @@
-//! The messages of ACLs, as far as needed to refuse them. A response's list of ACLs is always empty.
+//! The messages of ACLs, as far as needed to refuse them. A response's list of ACLs is always
+//! empty.
 
 // The schemas have the texts.
 #![allow(missing_docs)]

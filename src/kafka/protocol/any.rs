@@ -1,7 +1,7 @@
 //! Requests and responses of either API table.
 //!
-//! A broker passes responses around as the released [`Response`]. One of the table `added` travels there as the bytes in an
-//! Envelope, which no client can ask for otherwise.
+//! A broker passes responses around as the released [`Response`]. One of the table `added` travels
+//! there as the bytes in an Envelope, which no client can ask for otherwise.
 
 use bytes::Bytes;
 
@@ -10,8 +10,8 @@ use super::messages::EnvelopeResponse;
 use super::wire::{self, DecodeError, RequestFrame, malformed, unknown};
 use super::{ErrorCode, StrBytes};
 
-/// The largest request of the table `added`, and the largest frame before a login: Kafka's default of
-/// `sasl.server.max.receive.size`.
+/// The largest request of the table `added`, and the largest frame before a login: Kafka's default
+/// of `sasl.server.max.receive.size`.
 pub const REQUEST_BYTES_MAX: usize = 512 * 1024;
 
 /// A request's body. It has no `Debug`, because it may contain a password.
@@ -99,15 +99,16 @@ impl AnyFrame {
         })
     }
 
-    /// The frame of a response that refuses the whole request. `None` if it does not fit the version.
+    /// The frame of a response that refuses the whole request. `None` if it does not fit the
+    /// version.
     pub fn refuse(&self, error: ErrorCode, message: &str) -> Option<Bytes> {
         let response = self.body.refuse(self.version, error, message);
         encode_for_client(self.version, self.correlation_id, response).ok()
     }
 }
 
-/// If a frame is a request in a version that is not served, says so with the client's id. `www/sdk/cluster/refused-clients.js`
-/// recognizes the text by its beginning.
+/// If a frame is a request in a version that is not served, says so with the client's id.
+/// `www/sdk/cluster/refused-clients.js` recognizes the text by its beginning.
 pub fn describe_unserved_version(frame: Bytes) -> Option<String> {
     let (header, _) = wire::read_request_header(frame).ok()?;
     let Api {
@@ -131,7 +132,8 @@ pub fn describe_unserved_version(frame: Bytes) -> Option<String> {
 
 /// See the module's head.
 pub fn enveloped(version: i16, mut body: added::Response) -> Response {
-    // Encoding fails only for a text above 32 kB in a version that is not flexible, and those have only fixed texts.
+    // Encoding fails only for a text above 32 kB in a version that is not flexible, and those have
+    // only fixed texts.
     let frame =
         wire::write_response(body.key() as i16, version, 0, body.message()).expect("it fits");
     EnvelopeResponse::default()

@@ -1,5 +1,5 @@
-//! The API table. It has each API's versions, its callers, the part of the broker that serves it, the field with its
-//! timeout, and the form of its error response.
+//! The API table. It has each API's versions, its callers, the part of the broker that serves it,
+//! the field with its timeout, and the form of its error response.
 //!
 //! A row is
 //!
@@ -7,21 +7,21 @@
 //! KEY Name first..=last from CALLER error SHAPE [within FIELD];
 //! ```
 //!
-//! under the heading of the part that serves it. `CALLER` is `client`, `peer` (another broker) or `any`. `SHAPE` says
-//! where an error goes: `code` is a field `error_code` of the response, `code_and_message` has `error_message` beside
-//! it, and `each` is a hand-written [`Refuse`] that repeats the error for each thing the request names. `FIELD` is the
-//! request's own timeout in ms.
+//! under the heading of the part that serves it. `CALLER` is `client`, `peer` (another broker) or
+//! `any`. `SHAPE` says where an error goes: `code` is a field `error_code` of the response,
+//! `code_and_message` has `error_message` beside it, and `each` is a hand-written [`Refuse`] that
+//! repeats the error for each thing the request names. `FIELD` is the request's own timeout in ms.
 //!
-//! There are two tables. The enums of the first are released and can't grow, so a new API goes into [`added`]. Its fields go
-//! into a module like `login`, because `messages` is released too. The broker does not compile until it implements [`Serve`]
-//! for the new request.
+//! There are two tables. The enums of the first are released and can't grow, so a new API goes into
+//! [`added`]. Its fields go into a module like `login`, because `messages` is released too. The
+//! broker does not compile until it implements [`Serve`] for the new request.
 
 use super::codec::{Message, Record};
 use super::messages::*;
 use super::{ErrorCode, StrBytes};
 
-/// Serves requests of type `R`. A part of the broker implements this for each of its APIs in the table. `Context` is
-/// the additional data that the part needs for a request.
+/// Serves requests of type `R`. A part of the broker implements this for each of its APIs in the
+/// table. `Context` is the additional data that the part needs for a request.
 pub trait Serve<R, Context, Answer> {
     /// Serves `request`.
     fn serve(&mut self, request: R, context: Context) -> Answer;
@@ -32,8 +32,8 @@ pub trait Refuse {
     /// The body of the response.
     type Answer;
 
-    /// A response in `version` with `error` for everything the request names. Without `message` if the response has no
-    /// field for it.
+    /// A response in `version` with `error` for everything the request names. Without `message` if
+    /// the response has no field for it.
     fn refuse(&self, version: i16, error: ErrorCode, message: &str) -> Self::Answer;
 }
 
@@ -73,8 +73,8 @@ impl Api {
             .filter_map(Self::of)
             .filter(|api| api.caller != Caller::Peer)
             .map(|api| match api.key {
-                // Kafka advertises Produce from version 0, although it refuses 0 to 2: older versions of
-                // librdkafka derive the broker's features from it.
+                // Kafka advertises Produce from version 0, although it refuses 0 to 2: older
+                // versions of librdkafka derive the broker's features from it.
                 ProduceRequest::KEY => Self {
                     versions: (0, api.versions.1),
                     ..api
@@ -336,8 +336,8 @@ pub fn newest_version(key: ApiKey) -> i16 {
 pub enum Caller {
     /// A client.
     Client,
-    /// Another broker. A client that calls such an API has its connection closed, as by Kafka, which does not serve
-    /// these on the clients' listener.
+    /// Another broker. A client that calls such an API has its connection closed, as by Kafka,
+    /// which does not serve these on the clients' listener.
     Peer,
     /// Both.
     Any,
@@ -401,7 +401,8 @@ apis! {
         65 DescribeTransactions 0..=0 from client error each;
         66 ListTransactions 0..=2 from client error code;
     }
-    /// The share coordinator of the group's partition. The partition's leader and the group coordinator are its clients.
+    /// The share coordinator of the group's partition. The partition's leader and the group
+    /// coordinator are its clients.
     Shares ShareRequest {
         83 InitializeShareGroupState 0..=0 from any error each;
         84 ReadShareGroupState 0..=0 from any error each;
@@ -427,7 +428,8 @@ apis! {
         63 BrokerHeartbeat 0..=1 from peer error code;
         67 AllocateProducerIds 0..=0 from peer error code;
     }
-    /// The metadata quorum. A client's request is served by the quorum's leader, and forwarded to it.
+    /// The metadata quorum. A client's request is served by the quorum's leader, and forwarded to
+    /// it.
     Quorum QuorumRequest {
         55 DescribeQuorum 0..=2 from client error code_and_message;
         80 AddRaftVoter 0..=1 from client error code_and_message within timeout_ms;

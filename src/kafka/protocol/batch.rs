@@ -1,4 +1,5 @@
-//! The record batch of magic 2, as bytes: its header, its validation, and the few fields a broker may set.
+//! The record batch of magic 2, as bytes: its header, its validation, and the few fields a broker
+//! may set.
 //!
 //! ```text
 //!  0  base offset             i64   set by the leader
@@ -17,7 +18,8 @@
 //! 61  records
 //! ```
 //!
-//! The CRC leaves out the base offset and the leader epoch, so that a leader sets both without touching it.
+//! The CRC leaves out the base offset and the leader epoch, so that a leader sets both without
+//! touching it.
 
 use std::ops::Range;
 
@@ -64,7 +66,8 @@ pub enum BatchError {
 }
 
 impl BatchError {
-    /// Kafka's error code (`ByteBufferLogInputStream`, `ProduceRequest.validateRecords`, `LogValidator`).
+    /// Kafka's error code (`ByteBufferLogInputStream`, `ProduceRequest.validateRecords`,
+    /// `LogValidator`).
     pub fn code(&self) -> ErrorCode {
         match self {
             // Kafka never had such a magic.
@@ -196,8 +199,8 @@ impl BatchHeader {
         self.attributes & 0x08 != 0
     }
 
-    /// The time from which compaction may remove the batch's tombstones, ms. The first compaction that finds them sets
-    /// it (KIP-534).
+    /// The time from which compaction may remove the batch's tombstones, ms. The first compaction
+    /// that finds them sets it (KIP-534).
     pub fn delete_horizon(&self) -> Option<i64> {
         (self.attributes & DELETE_HORIZON != 0).then_some(self.base_timestamp)
     }
@@ -228,7 +231,8 @@ pub fn sequence_after(sequence: i32, count: i32) -> i32 {
     }
 }
 
-/// The batches in `bytes`, each with its byte range. Ends with an error at an incomplete or invalid batch.
+/// The batches in `bytes`, each with its byte range. Ends with an error at an incomplete or invalid
+/// batch.
 pub fn batches(
     bytes: &[u8],
 ) -> impl Iterator<Item = Result<(BatchHeader, Range<usize>), BatchError>> + '_ {
@@ -248,8 +252,8 @@ pub fn batches(
     })
 }
 
-/// Checks one whole batch as a leader must before it appends it: like `validate_stored`, but every offset must have a
-/// record.
+/// Checks one whole batch as a leader must before it appends it: like `validate_stored`, but every
+/// offset must have a record.
 pub fn validate_batch(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
     let header = validate_stored(bytes)?;
     if header.record_count <= 0 || header.last_offset_delta != header.record_count - 1 {
@@ -311,7 +315,8 @@ pub fn set_leader_epoch(batch: &mut [u8], epoch: LeaderEpoch) {
     put(batch, 12, &epoch.0.to_be_bytes());
 }
 
-/// Sets the timestamp of a whole batch to the broker's time (LogAppendTime), and updates its checksum.
+/// Sets the timestamp of a whole batch to the broker's time (LogAppendTime), and updates its
+/// checksum.
 pub fn set_log_append_time(batch: &mut [u8], timestamp: i64) {
     if let Some(low) = batch.get_mut(22) {
         *low |= 0x08;
@@ -320,7 +325,8 @@ pub fn set_log_append_time(batch: &mut [u8], timestamp: i64) {
     renew_crc(batch);
 }
 
-/// Gives the records of a whole batch their own timestamps again (CreateTime), and updates its checksum.
+/// Gives the records of a whole batch their own timestamps again (CreateTime), and updates its
+/// checksum.
 pub fn set_create_time(batch: &mut [u8]) {
     if let Some(low) = batch.get_mut(22) {
         *low &= !0x08;
@@ -334,7 +340,8 @@ pub fn set_max_timestamp(batch: &mut [u8], timestamp: i64) {
     renew_crc(batch);
 }
 
-/// Moves all timestamps of a whole batch so that the largest becomes `latest`, and updates its checksum.
+/// Moves all timestamps of a whole batch so that the largest becomes `latest`, and updates its
+/// checksum.
 pub fn move_timestamps(batch: &mut [u8], header: &BatchHeader, latest: i64) {
     let base = header
         .base_timestamp
@@ -358,7 +365,8 @@ pub(super) fn set_compression(batch: &mut [u8], header: &BatchHeader, codec: Com
     renew_crc(batch);
 }
 
-/// Makes a whole batch one of another producer, inside or outside of a transaction, and updates its checksum.
+/// Makes a whole batch one of another producer, inside or outside of a transaction, and updates its
+/// checksum.
 pub fn set_producer(
     batch: &mut [u8],
     (id, epoch, base_sequence): (ProducerId, ProducerEpoch, i32),

@@ -1,7 +1,8 @@
 //! CRC-32C, of record batches and of rows in storage, and CRC-32, of gzip.
 //!
-//! Each step takes sixteen bytes ("slicing", Kounavis and Berry 2005). The tables are computed at the first use: as
-//! constants they would add 32 kB to the gzipped wasm, because nothing compresses them.
+//! Each step takes sixteen bytes ("slicing", Kounavis and Berry 2005). The tables are computed at
+//! the first use: as constants they would add 32 kB to the gzipped wasm, because nothing compresses
+//! them.
 
 use std::sync::LazyLock;
 

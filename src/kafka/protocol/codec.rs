@@ -1,13 +1,13 @@
 //! Encodes and decodes the fields of Kafka's messages.
 //!
-//! Each message has one list of its fields ([`Record::fields`], which `message!` writes). A [`Codec`] goes through this
-//! list in order, and either writes each field or replaces it by what it reads. So a message can't be written in one way
-//! and read in another.
+//! Each message has one list of its fields ([`Record::fields`], which `message!` writes). A
+//! [`Codec`] goes through this list in order, and either writes each field or replaces it by what
+//! it reads. So a message can't be written in one way and read in another.
 //!
 //! - A field that a version does not have is left out, and has its default when it is read.
 //! - Null is written as an empty value in versions where the field can't be null.
-//! - Flexible versions (KIP-482) have compact lengths. Each struct ends with tagged fields, which are written only if they
-//!   differ from their defaults. Unknown tags are skipped.
+//! - Flexible versions (KIP-482) have compact lengths. Each struct ends with tagged fields, which
+//!   are written only if they differ from their defaults. Unknown tags are skipped.
 //! - The first error ends a read. Everything after it has its default.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
@@ -17,12 +17,14 @@ use super::StrBytes;
 
 /// The longest array of a request, in elements.
 pub(super) const ARRAY_LENGTH_MAX: usize = 32 * 1024;
-/// The most elements in all arrays of a request. An element takes up to a few hundred bytes of memory.
+/// The most elements in all arrays of a request. An element takes up to a few hundred bytes of
+/// memory.
 pub(super) const ELEMENTS_MAX: usize = 512 * 1024;
-/// The most elements in all arrays of a response or a stored record, which may describe a whole cluster.
+/// The most elements in all arrays of a response or a stored record, which may describe a whole
+/// cluster.
 const RESPONSE_ELEMENTS_MAX: usize = 4 * ELEMENTS_MAX;
-/// For each element of an array, brokers copy the name before it, such as a topic's, and the request's first name, such as
-/// a group's. The most bytes of such copies.
+/// For each element of an array, brokers copy the name before it, such as a topic's, and the
+/// request's first name, such as a group's. The most bytes of such copies.
 const NAME_COPIES_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// The most tagged fields of a struct, as in Kafka.
 const TAGGED_FIELDS_MAX: u32 = 10_000;
@@ -47,7 +49,8 @@ pub trait Field {
     /// Writes the value, or replaces it by the one that is read.
     fn visit(&mut self, codec: &mut Codec);
 
-    /// The same for a value that may be null. A nullable struct begins with an int8: 1, or -1 for null (0 in a tagged field).
+    /// The same for a value that may be null. A nullable struct begins with an int8: 1, or -1 for
+    /// null (0 in a tagged field).
     fn visit_nullable(field: &mut Option<Self>, codec: &mut Codec)
     where
         Self: Default,
@@ -293,7 +296,8 @@ impl Codec {
 
     fn put(&mut self, bytes: &[u8]) {
         if let Io::Write(output) = &mut self.io {
-            // With room for the fields that follow records, which would make the buffer move them all.
+            // With room for the fields that follow records, which would make the buffer move them
+            // all.
             output.reserve(bytes.len() + bytes.len() / 64);
             output.extend_from_slice(bytes);
         }
@@ -512,7 +516,8 @@ impl Field for Bytes {
     }
 }
 
-/// A plain loop: `resize_with` and iterators would add several functions to the wasm for each of 200 types.
+/// A plain loop: `resize_with` and iterators would add several functions to the wasm for each of
+/// 200 types.
 fn visit_elements<T: Field + Default>(elements: &mut Vec<T>, length: usize, codec: &mut Codec) {
     if codec.reads() {
         *elements = Vec::with_capacity(length.min(ARRAY_LENGTH_MAX));

@@ -204,7 +204,8 @@ impl<'a> Reader<'a> {
         String::from_utf8(self.take(length)?.to_vec()).map_err(|_| Malformed)
     }
 
-    /// A compact array, each item read by `read`. Does not reserve more memory than there are bytes, whatever the count is.
+    /// A compact array, each item read by `read`. Does not reserve more memory than there are
+    /// bytes, whatever the count is.
     pub fn array<T>(
         &mut self,
         mut read: impl FnMut(&mut Self) -> Result<T, Malformed>,

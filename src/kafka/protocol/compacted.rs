@@ -1,8 +1,9 @@
-//! Removes records from a batch for compaction (Kafka's `MemoryRecords.filterTo`). The batch keeps its first and last
-//! offset, its leader epoch and its producer's fields.
+//! Removes records from a batch for compaction (Kafka's `MemoryRecords.filterTo`). The batch keeps
+//! its first and last offset, its leader epoch and its producer's fields.
 //!
-//! Every consumer should see a tombstone before it is removed. The first compaction that finds one writes a time into
-//! the batch, the delete horizon (KIP-534). A compaction after that time removes the tombstone.
+//! Every consumer should see a tombstone before it is removed. The first compaction that finds one
+//! writes a time into the batch, the delete horizon (KIP-534). A compaction after that time removes
+//! the tombstone.
 
 use std::borrow::Cow;
 
@@ -37,8 +38,8 @@ pub struct Tombstones {
     pub below: Offset,
 }
 
-/// Removes the records for which `keep` is false, and expired tombstones. With `keep_empty` the batch stays even
-/// without records, because it has the last sequence number of its producer.
+/// Removes the records for which `keep` is false, and expired tombstones. With `keep_empty` the
+/// batch stays even without records, because it has the last sequence number of its producer.
 pub fn compact_batch(
     batch: &Bytes,
     tombstones: Tombstones,
@@ -67,8 +68,9 @@ pub fn compact_batch(
     rewrite(batch, &header, &records, new_horizon.or(horizon)).map(Compacted::Rewritten)
 }
 
-/// Compacts a transaction's marker. It is removed when none of the transaction's records is left (`has_records` is false)
-/// and its delete horizon is over, so that consumers that have read the records see the marker, too.
+/// Compacts a transaction's marker. It is removed when none of the transaction's records is left
+/// (`has_records` is false) and its delete horizon is over, so that consumers that have read the
+/// records see the marker, too.
 pub fn compact_marker(
     batch: &Bytes,
     tombstones: Tombstones,
@@ -123,7 +125,8 @@ fn rewrite(
         attributes |= DELETE_HORIZON;
     }
     let codec = header.compression().unwrap_or_default();
-    // Timestamps that count from a delete horizon take more bytes, so the records may have outgrown the codec's limit.
+    // Timestamps that count from a delete horizon take more bytes, so the records may have outgrown
+    // the codec's limit.
     let body = match records.is_empty() || !fits(codec, &body) {
         true => {
             attributes &= !7;

@@ -1,5 +1,5 @@
-//! The consumer protocol: the subscriptions and assignments that the members of a group exchange through the
-//! coordinator. Each begins with its version (i16).
+//! The consumer protocol: the subscriptions and assignments that the members of a group exchange
+//! through the coordinator. Each begins with its version (i16).
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
@@ -89,7 +89,8 @@ pub fn decode_assignment(bytes: &Bytes) -> Option<SortedMap<TopicName, Vec<i32>>
     )
 }
 
-/// The partitions that a member still has, from its subscription. Versions before 1 do not have them.
+/// The partitions that a member still has, from its subscription. Versions before 1 do not have
+/// them.
 pub fn decode_owned(subscription: &Bytes) -> SortedMap<TopicName, Vec<i32>> {
     let version = subscription
         .first_chunk()
@@ -125,7 +126,8 @@ fn read<M: Message>(bytes: &Bytes) -> Option<M> {
     let mut rest = bytes.clone();
     rest.try_get_i16().ok()?;
     let mut message = M::default();
-    // Later versions only add fields at the end. They are not read, because kafkajs writes version 1 without these fields.
+    // Later versions only add fields at the end. They are not read, because kafkajs writes version
+    // 1 without these fields.
     Codec::read(rest, &mut message, VERSION, i16::MAX)
         .ok()
         .map(|_| message)

@@ -1,5 +1,5 @@
-//! Control records, which brokers write into logs for themselves. The key has a version (i16, 0) and a type (i16); the
-//! type determines the value's schema.
+//! Control records, which brokers write into logs for themselves. The key has a version (i16, 0)
+//! and a type (i16); the type determines the value's schema.
 
 use bytes::{Bytes, BytesMut};
 

@@ -1,4 +1,5 @@
-//! Kafka's error codes, as of 4.4 (`Errors.java`). A client may repeat a request after a retriable error.
+//! Kafka's error codes, as of 4.4 (`Errors.java`). A client may repeat a request after a retriable
+//! error.
 
 use tabmq_base::coded::Coded;
 

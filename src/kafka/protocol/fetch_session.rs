@@ -1,5 +1,5 @@
-//! The client's side of a fetch session (KIP-227). It remembers the partitions in the broker's session, so that a
-//! request has only those that have changed.
+//! The client's side of a fetch session (KIP-227). It remembers the partitions in the broker's
+//! session, so that a request has only those that have changed.
 //!
 //! | the next request | session id, epoch | contains |
 //! |---|---|---|
@@ -8,8 +8,9 @@
 //! | closes the session and opens a new one, after an error | id, 0 | all partitions |
 //! | has no session, because the broker has no slot for one | 0, -1 | all partitions |
 //!
-//! The epoch increases when a request is sent, so a second request can follow before the first response. Only the
-//! request that opens the session must be answered first, because its response has the session id.
+//! The epoch increases when a request is sent, so a second request can follow before the first
+//! response. Only the request that opens the session must be answered first, because its response
+//! has the session id.
 
 use tabmq_base::sorted::SortedMap;
 
@@ -54,7 +55,8 @@ enum State {
     Refused,
 }
 
-/// A fetch session; the head of this file describes it. `K` identifies a partition, and `V` has its fetch position.
+/// A fetch session; the head of this file describes it. `K` identifies a partition, and `V` has its
+/// fetch position.
 #[derive(Debug, Clone)]
 pub struct FetchSession<K, V> {
     state: State,
@@ -119,8 +121,8 @@ impl<K: Ord + Clone, V: Clone + PartialEq> FetchSession<K, V> {
         self.state != State::Opening
     }
 
-    /// True if the next request opens a session. The broker should answer it at once, because no other request can be
-    /// sent in the meantime.
+    /// True if the next request opens a session. The broker should answer it at once, because no
+    /// other request can be sent in the meantime.
     pub fn opens(&self) -> bool {
         matches!(self.state, State::New { .. })
     }
@@ -191,8 +193,9 @@ impl<K: Ord + Clone, V: Clone + PartialEq> FetchSession<K, V> {
         };
     }
 
-    /// Handles a request that failed: with the error of the whole response, or `None` without a response. The state of
-    /// the broker's session is unknown now, so the next request has all partitions.
+    /// Handles a request that failed: with the error of the whole response, or `None` without a
+    /// response. The state of the broker's session is unknown now, so the next request has all
+    /// partitions.
     pub fn failed(&mut self, error: Option<ErrorCode>) {
         self.reset(error);
     }

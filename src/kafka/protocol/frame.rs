@@ -1,5 +1,5 @@
-//! Frames. Each request and response on a connection is a frame: its length (i32, big-endian), then that many bytes. A
-//! frame may arrive in any number of pieces.
+//! Frames. Each request and response on a connection is a frame: its length (i32, big-endian), then
+//! that many bytes. A frame may arrive in any number of pieces.
 
 use std::collections::VecDeque;
 
@@ -8,8 +8,8 @@ use bytes::{Buf, Bytes, BytesMut};
 /// A frame stays below this size, in bytes, unless it carries one larger batch.
 pub const FRAME_BYTES_MAX_DEFAULT: usize = 16 * 1024 * 1024;
 
-/// The peer does not send Kafka's frames, or one is too large. Remedy: close the connection, because the beginning of
-/// the next frame is unknown.
+/// The peer does not send Kafka's frames, or one is too large. Remedy: close the connection,
+/// because the beginning of the next frame is unknown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FrameError {
     /// The length is below zero.

@@ -1,6 +1,8 @@
-//! The Kafka protocol: frames, API keys and versions, requests and responses, error codes, record batches.
+//! The Kafka protocol: frames, API keys and versions, requests and responses, error codes, record
+//! batches.
 //!
-//! `messages` has Kafka's schemas in short, `codec` reads and writes them, and `api` says which APIs and versions are served.
+//! `messages` has Kafka's schemas in short, `codec` reads and writes them, and `api` says which
+//! APIs and versions are served.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]

@@ -1,6 +1,6 @@
-//! Transaction markers (KIP-98): the control batch that ends a producer's transaction in one partition. The key has a
-//! version (i16, 0) and the outcome (i16: 0 abort, 1 commit); the value has a version (i16, 0) and the coordinator
-//! epoch (i32).
+//! Transaction markers (KIP-98): the control batch that ends a producer's transaction in one
+//! partition. The key has a version (i16, 0) and the outcome (i16: 0 abort, 1 commit); the value
+//! has a version (i16, 0) and the coordinator epoch (i32).
 
 use bytes::Bytes;
 
@@ -14,7 +14,8 @@ const COMMIT: i16 = 1;
 /// A batch without a sequence number.
 const NO_SEQUENCE: i32 = -1;
 
-/// The producer of the markers that tabmq's brokers serve in place of lost records: see `log/losses.rs`.
+/// The producer of the markers that tabmq's brokers serve in place of lost records: see
+/// `log/losses.rs`.
 pub const FILLER_PRODUCER: ProducerId = ProducerId(i64::MAX);
 
 /// True for the marker at the last offset of a hole.

@@ -1,7 +1,7 @@
 //! Records inside a batch, and the builder of batches.
 //!
-//! The fields of a record are: length, attributes (i8, 0), timestamp delta, offset delta, key, value, headers. Lengths,
-//! deltas and counts are zigzag varints; the length -1 means null.
+//! The fields of a record are: length, attributes (i8, 0), timestamp delta, offset delta, key,
+//! value, headers. Lengths, deltas and counts are zigzag varints; the length -1 means null.
 
 use bytes::Bytes;
 
@@ -31,8 +31,8 @@ pub struct Record {
     pub headers: Vec<RecordHeader>,
 }
 
-/// The largest number of records and headers in one batch, together. Each takes about 100 bytes of memory when it is
-/// read, however small it is in the batch.
+/// The largest number of records and headers in one batch, together. Each takes about 100 bytes of
+/// memory when it is read, however small it is in the batch.
 const PARTS_MAX: usize = 2_500_000;
 /// The size of the smallest record: seven fields of one byte.
 const RECORD_BYTES_MIN: usize = 7;
@@ -68,9 +68,10 @@ pub struct InspectedBatch {
     pub header: BatchHeader,
     /// The records' bytes, decompressed.
     pub body: Bytes,
-    /// For each record, the ends of its fields in `body`: length, attributes, timestamp delta, offset delta, key
-    /// length, key, value length, value, header count, and for each header name length, name, value length, value. An
-    /// empty or null field has the same end as the field before. A record begins at the end of the record before.
+    /// For each record, the ends of its fields in `body`: length, attributes, timestamp delta,
+    /// offset delta, key length, key, value length, value, header count, and for each header name
+    /// length, name, value length, value. An empty or null field has the same end as the field
+    /// before. A record begins at the end of the record before.
     pub field_ends: Vec<Vec<usize>>,
 }
 
@@ -114,8 +115,8 @@ impl CheckedRecords {
     }
 }
 
-/// Checks a whole batch and its records, as a leader must before it assigns offsets: the number and order of the
-/// records must agree with the header. Does not keep the records in memory.
+/// Checks a whole batch and its records, as a leader must before it assigns offsets: the number and
+/// order of the records must agree with the header. Does not keep the records in memory.
 pub fn check_records(batch: &Bytes) -> Result<CheckedRecords, BatchError> {
     let header = validate_batch(batch)?;
     if header.producer_id.is_some() && header.base_sequence < 0 {
@@ -152,7 +153,8 @@ pub fn check_records(batch: &Bytes) -> Result<CheckedRecords, BatchError> {
     })
 }
 
-/// Compresses a batch with another codec. Fails if its records are too large to be decompressed again.
+/// Compresses a batch with another codec. Fails if its records are too large to be decompressed
+/// again.
 pub fn recompress(batch: &Bytes, codec: Compression) -> Result<Bytes, BatchError> {
     let header = validate_stored(batch)?;
     let records = open(batch, &header)?;
@@ -265,7 +267,8 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// The ends of the fields of a record that was already checked. `whole` is the size of the batch's records.
+    /// The ends of the fields of a record that was already checked. `whole` is the size of the
+    /// batch's records.
     fn field_ends(&mut self, whole: usize) -> Result<Vec<usize>, BatchError> {
         let mut ends = Vec::new();
         self.varint()?;
@@ -438,12 +441,14 @@ impl BatchBuilder {
     pub fn build(&self) -> Bytes {
         match compress(self.options.compression, &self.records) {
             Ok(body) => self.with_header(self.options.compression, &body),
-            // The encoders accept everything that fits into a batch, but it is valid without them, too.
+            // The encoders accept everything that fits into a batch, but it is valid without them,
+            // too.
             Err(_) => self.build_uncompressed(),
         }
     }
 
-    /// The batch, whatever codec its options name. A program that builds all batches so has no encoders.
+    /// The batch, whatever codec its options name. A program that builds all batches so has no
+    /// encoders.
     pub fn build_uncompressed(&self) -> Bytes {
         self.with_header(Compression::None, &self.records)
     }

@@ -1,5 +1,5 @@
-//! Error responses of the APIs that repeat the error for each thing the request names (`error each` in the API table).
-//! They are the same as from Kafka's `getErrorResponse`.
+//! Error responses of the APIs that repeat the error for each thing the request names (`error each`
+//! in the API table). They are the same as from Kafka's `getErrorResponse`.
 
 use tabmq_base::sorted::SortedSet;
 
@@ -57,8 +57,8 @@ use super::{Api, ApiMessage, ErrorCode, Refuse, StrBytes};
 const FIND_BATCHED: i16 = 4;
 /// The first version of Fetch with topic ids. Its error response has no topics.
 const FETCH_BY_ID: i16 = 13;
-/// OffsetFetch has an error for each partition in versions 0 and 1, one for the whole response in 2 to 7, and one for
-/// each group from 8.
+/// OffsetFetch has an error for each partition in versions 0 and 1, one for the whole response in 2
+/// to 7, and one for each group from 8.
 const OFFSET_FETCH_WHOLE: i16 = 2;
 const OFFSET_FETCH_BATCHED: i16 = 8;
 /// The first version of AddPartitionsToTxn for several transactions.
@@ -73,8 +73,8 @@ fn text(message: &str) -> StrBytes {
 impl Refuse for ApiVersionsRequest {
     type Answer = ApiVersionsResponse;
 
-    /// The response to an unknown version contains only the API ApiVersions, so that the client can choose a supported
-    /// version (KIP-511).
+    /// The response to an unknown version contains only the API ApiVersions, so that the client can
+    /// choose a supported version (KIP-511).
     fn refuse(&self, _: i16, error: ErrorCode, _: &str) -> ApiVersionsResponse {
         let named = Api::of(Self::KEY)
             .filter(|_| error == ErrorCode::UnsupportedVersion)

@@ -59,8 +59,8 @@ pub struct RequestFrame {
     pub body: Request,
 }
 
-/// A client's side of the protocol, for all APIs or for some. A program has the schemas only of those that one of its
-/// `Wire`s has.
+/// A client's side of the protocol, for all APIs or for some. A program has the schemas only of
+/// those that one of its `Wire`s has.
 #[derive(Clone, Copy)]
 #[non_exhaustive]
 pub struct Wire {
@@ -147,8 +147,8 @@ pub fn decode_response(
     ))
 }
 
-/// Reads the brokers from the start of a Metadata response (without its length prefix). The topics, which follow them
-/// and can be large, may be cut off.
+/// Reads the brokers from the start of a Metadata response (without its length prefix). The topics,
+/// which follow them and can be large, may be cut off.
 pub fn decode_metadata_brokers(
     version: i16,
     start: Bytes,
@@ -164,8 +164,8 @@ pub fn decode_metadata_brokers(
     read.map(|()| response.brokers).map_err(malformed)
 }
 
-/// Writes a request as a whole frame, length prefix included. Leaves out fields that `version` does not have. Fails only if
-/// a text is too long for its length field.
+/// Writes a request as a whole frame, length prefix included. Leaves out fields that `version` does
+/// not have. Fails only if a text is too long for its length field.
 pub fn encode_request(
     version: i16,
     correlation_id: i32,
@@ -190,8 +190,9 @@ pub fn encode_response(
     write_response(body.key() as i16, version, correlation_id, body.message())
 }
 
-/// Writes a number and then a message: a version and a value, or a type and a key, of an internal topic's record.
-/// `number` is also the version of the fields. Panics if a text is too long for its length field.
+/// Writes a number and then a message: a version and a value, or a type and a key, of an internal
+/// topic's record. `number` is also the version of the fields. Panics if a text is too long for its
+/// length field.
 pub fn encode_numbered<M: Message>(number: i16, mut message: M) -> Bytes {
     let mut bytes = BytesMut::new();
     bytes.put_i16(number);
@@ -201,7 +202,8 @@ pub fn encode_numbered<M: Message>(number: i16, mut message: M) -> Bytes {
     }
 }
 
-/// Reads what `encode_numbered` writes. `None` if it is malformed, or if the number is above `newest`.
+/// Reads what `encode_numbered` writes. `None` if it is malformed, or if the number is above
+/// `newest`.
 pub fn decode_numbered<M: Message>(mut bytes: Bytes, newest: i16) -> Option<M> {
     let number = bytes
         .try_get_i16()
@@ -213,8 +215,8 @@ pub fn decode_numbered<M: Message>(mut bytes: Bytes, newest: i16) -> Option<M> {
         .map(|_| message)
 }
 
-/// The first version whose response header has tagged fields. That of ApiVersions never has, because the client does not
-/// know yet which versions the broker supports (KIP-511).
+/// The first version whose response header has tagged fields. That of ApiVersions never has,
+/// because the client does not know yet which versions the broker supports (KIP-511).
 fn response_header_since(key: i16, flexible_since: i16) -> i16 {
     if key == ApiKey::ApiVersions as i16 {
         i16::MAX

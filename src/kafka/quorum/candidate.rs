@@ -9,7 +9,8 @@ use super::node::Node;
 /// The votes, or pre-votes, that this node has asked for.
 #[derive(Debug, Clone)]
 pub(super) struct Candidacy {
-    /// The leader that this node followed before. The node follows it again if other voters still hear it.
+    /// The leader that this node followed before. The node follows it again if other voters still
+    /// hear it.
     pub(super) leader: Option<BrokerId>,
     pub(super) granted: SortedSet<BrokerId>,
     pub(super) rejected: SortedSet<BrokerId>,

@@ -37,7 +37,8 @@ impl Change {
             .reply(self.token, response(node, self.kind, Some(error)));
     }
 
-    /// Answers the request: the change is committed, or its record is appended and the request waits for no more.
+    /// Answers the request: the change is committed, or its record is appended and the request
+    /// waits for no more.
     pub(super) fn succeed(self, node: &mut Node, turn: &mut Turn<'_>) {
         node.reply(turn, self.token, response(node, self.kind, None));
     }

@@ -1,9 +1,9 @@
 //! Changes of the voters (KIP-853): AddRaftVoter 0, RemoveRaftVoter 0, UpdateRaftVoter 0.
 //!
-//! The leader makes one change at a time: the previous set of voters must be committed first, so that any majority of
-//! the new set shares a voter with any majority of the old one. A new set is in force as soon as its record is
-//! appended. The leader answers the request when the record is committed. If the new set leaves the leader out, it
-//! leads until then.
+//! The leader makes one change at a time: the previous set of voters must be committed first, so
+//! that any majority of the new set shares a voter with any majority of the old one. A new set is
+//! in force as soon as its record is appended. The leader answers the request when the record is
+//! committed. If the new set leaves the leader out, it leads until then.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::sort_short;
@@ -52,7 +52,8 @@ impl Role {
             return Err(ErrorCode::DuplicateVoter);
         }
         if !leadership.has_caught_up(node, now, id, directory) {
-            // A voter that lags behind would delay every commit, or leave the quorum one failure away from a halt.
+            // A voter that lags behind would delay every commit, or leave the quorum one failure
+            // away from a halt.
             return Err(ErrorCode::RequestTimedOut);
         }
         let mut voters = node.voters.list(node.own_voter());
@@ -182,7 +183,8 @@ impl Role {
         self.append(node, turn, &batch)
     }
 
-    /// Times out the waiting change, and records this leader's own endpoint and directory id when they have changed.
+    /// Times out the waiting change, and records this leader's own endpoint and directory id when
+    /// they have changed.
     pub(super) fn tick_voters(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         let Role::Leader(leadership) = self else {
             return;
@@ -209,8 +211,8 @@ impl Role {
 
     /// Lets a voter that has lost its storage vote with the new one, once that has caught up.
     ///
-    /// The lost storage may have voted for a later leader. So the unchanged voters first commit a record without it,
-    /// which shows that no such leader was elected, or can be.
+    /// The lost storage may have voted for a later leader. So the unchanged voters first commit a
+    /// record without it, which shows that no such leader was elected, or can be.
     fn replace_lost_voter(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         let Ok(leadership) = self.can_change_voters(node) else {
             return;

@@ -1,4 +1,5 @@
-//! DescribeQuorum 0-2 (KIP-595, KIP-836, KIP-853): the leader lists voters and observers with their log end offsets.
+//! DescribeQuorum 0-2 (KIP-595, KIP-836, KIP-853): the leader lists voters and observers with their
+//! log end offsets.
 
 use tabmq_base::config::METADATA_TOPIC;
 use tabmq_base::time::{Dated, Instant, Skew, Skewed};

@@ -1,4 +1,5 @@
-//! Elections: Vote 0-2. A node first asks for pre-votes (KIP-996), which change no state, and then for votes.
+//! Elections: Vote 0-2. A node first asks for pre-votes (KIP-996), which change no state, and then
+//! for votes.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::time::{Dated, Duration};
@@ -19,11 +20,12 @@ use super::role::Role;
 use super::{Quorum, QuorumState, RETRY, topic_name, unreachable_peer};
 
 impl Role {
-    /// Asks the voters for pre-votes. The epoch stays as it is, so that a voter that was cut off does not depose a
-    /// working leader when it comes back.
+    /// Asks the voters for pre-votes. The epoch stays as it is, so that a voter that was cut off
+    /// does not depose a working leader when it comes back.
     pub(super) fn start_election(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         if node.storage_retry_at.is_some() || !node.state_is_stored() {
-            // Storage is failing, so this node could not store a vote for itself. It tries again later.
+            // Storage is failing, so this node could not store a vote for itself. It tries again
+            // later.
             return self.detach(node, turn.now);
         }
         node.count_lost_voters();
@@ -101,7 +103,8 @@ impl Role {
             BrokerId(asked.replica_id.0),
             LeaderEpoch(asked.replica_epoch),
         );
-        // The candidate may be missing from this node's set of voters: the log here may not have the newest set yet.
+        // The candidate may be missing from this node's set of voters: the log here may not have
+        // the newest set yet.
         if !node.is_asked_as(asked.voter_directory_id) {
             return Err(ErrorCode::InvalidVoterKey);
         }

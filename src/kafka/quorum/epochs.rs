@@ -1,5 +1,5 @@
-//! BeginQuorumEpoch 0-1 and EndQuorumEpoch 0-1 (KIP-595): a leader announces the beginning and the end of its epoch to
-//! the voters.
+//! BeginQuorumEpoch 0-1 and EndQuorumEpoch 0-1 (KIP-595): a leader announces the beginning and the
+//! end of its epoch to the voters.
 
 use tabmq_base::time::Duration;
 use tabmq_base::types::{BrokerId, LeaderEpoch};
@@ -121,8 +121,8 @@ impl Role {
         EndQuorumEpochResponse::default().with_topics(vec![topic])
     }
 
-    /// Starts an election after the leader has ended its epoch: the first successor at once, each other one a little later
-    /// than the one before.
+    /// Starts an election after the leader has ended its epoch: the first successor at once, each
+    /// other one a little later than the one before.
     fn succeed(&mut self, node: &mut Node, turn: &mut Turn<'_>, place: Option<usize>) {
         if place == Some(0) {
             return self.start_election(node, turn);

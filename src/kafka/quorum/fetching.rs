@@ -53,7 +53,8 @@ impl Role {
         }
     }
 
-    /// Handles a failed fetch: the follower tries again until the fetch timeout. `closed`: the connection was closed.
+    /// Handles a failed fetch: the follower tries again until the fetch timeout. `closed`: the
+    /// connection was closed.
     pub(super) fn fetch_failed(
         &mut self,
         node: &Node,

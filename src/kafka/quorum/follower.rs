@@ -1,4 +1,5 @@
-//! A follower: it fetches the metadata log from the leader, and a snapshot when the leader no longer has the records.
+//! A follower: it fetches the metadata log from the leader, and a snapshot when the leader no
+//! longer has the records.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::time::{Duration, Instant};
@@ -25,7 +26,8 @@ pub(super) struct Following {
     pub(super) heard: bool,
     /// The snapshot that the follower needs before any more records.
     pub(super) transfer: Option<Transfer>,
-    /// The leader's high watermark, as heard since the last pause. It may be beyond the end of this node's log.
+    /// The leader's high watermark, as heard since the last pause. It may be beyond the end of this
+    /// node's log.
     pub(super) high_watermark: Offset,
 }
 
@@ -142,7 +144,8 @@ impl Following {
             };
             self.transfer = Some(Transfer::new(id));
         } else if diverging.end_offset >= 0 && diverging.epoch >= 0 {
-            // The rest of the log may still diverge, so the leader's high watermark does not apply to it yet.
+            // The rest of the log may still diverge, so the leader's high watermark does not apply
+            // to it yet.
             node.truncate_to_leader(
                 turn,
                 LeaderEpoch(diverging.epoch),
@@ -160,8 +163,8 @@ impl Following {
         self.fetch(node, turn);
     }
 
-    /// Raises this node's high watermark to the leader's, but not beyond what is durable here. Otherwise a failed write
-    /// would remove committed records.
+    /// Raises this node's high watermark to the leader's, but not beyond what is durable here.
+    /// Otherwise a failed write would remove committed records.
     pub(super) fn raise_high_watermark(&self, node: &mut Node) {
         let durable = match mutated(Mutation::FollowerCommitsUnflushedTail) {
             true => node.log.log_end_offset(),

@@ -1,4 +1,5 @@
-//! The leader of an epoch: what it knows of the nodes that fetch from it, and how it raises the high watermark.
+//! The leader of an epoch: what it knows of the nodes that fetch from it, and how it raises the
+//! high watermark.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::{SortedMap, sort_short};
@@ -10,7 +11,8 @@ use super::change::Change;
 use super::node::Node;
 use super::requests::send_begin_epoch;
 
-/// The leader forgets an observer that has not fetched for this long (Kafka's `LeaderState.OBSERVER_SESSION_TIMEOUT_MS`).
+/// The leader forgets an observer that has not fetched for this long (Kafka's
+/// `LeaderState.OBSERVER_SESSION_TIMEOUT_MS`).
 const OBSERVER_SESSION: Duration = Duration::from_secs(300);
 
 /// What a leader knows of the other nodes, and the requests that wait for it.
@@ -45,7 +47,8 @@ pub(super) struct Replica {
     /// The replica's durable log end offset.
     pub(super) end: Offset,
     pub(super) fetched_at: Option<Instant>,
-    /// The last time at which the replica had every record that the leader had at the replica's previous fetch.
+    /// The last time at which the replica had every record that the leader had at the replica's
+    /// previous fetch.
     pub(super) caught_up_at: Option<Instant>,
     /// The leader's log end offset at the last fetch.
     pub(super) log_end: Offset,
@@ -56,8 +59,9 @@ pub(super) struct Replica {
 }
 
 impl Replica {
-    /// Notes a fetch from offset `end` while the leader's log ends at `log_end`. The replica has caught up if it has
-    /// every record that the leader has now, or had at the previous fetch (Kafka's `ReplicaState`).
+    /// Notes a fetch from offset `end` while the leader's log ends at `log_end`. The replica has
+    /// caught up if it has every record that the leader has now, or had at the previous fetch
+    /// (Kafka's `ReplicaState`).
     pub(super) fn fetched(
         &mut self,
         now: Instant,
@@ -88,8 +92,8 @@ impl Leadership {
         }
     }
 
-    /// True once a record of this leader's own epoch is committed. Only then is every earlier record committed as well
-    /// (Raft 5.4.2).
+    /// True once a record of this leader's own epoch is committed. Only then is every earlier
+    /// record committed as well (Raft 5.4.2).
     pub(super) fn is_established(&self, node: &Node) -> bool {
         node.high_watermark > self.epoch_start
     }
@@ -156,9 +160,9 @@ impl Leadership {
         ids
     }
 
-    /// Raises the high watermark to what a majority has stored, if that includes a record of this epoch (Raft 5.4.2).
-    /// The high watermark stays within what is durable on the leader itself; otherwise a failed write would remove
-    /// committed records. Returns true if it has moved.
+    /// Raises the high watermark to what a majority has stored, if that includes a record of this
+    /// epoch (Raft 5.4.2). The high watermark stays within what is durable on the leader itself;
+    /// otherwise a failed write would remove committed records. Returns true if it has moved.
     pub(super) fn advance_high_watermark(&self, node: &mut Node) -> bool {
         let majority = node.majority();
         let majority = if mutated(Mutation::QuorumCommitsWithoutMajority) {

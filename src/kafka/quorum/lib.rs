@@ -1,5 +1,5 @@
-//! The Raft quorum over `__cluster_metadata` (KRaft, KIP-595): Vote, BeginQuorumEpoch and EndQuorumEpoch. Records are
-//! replicated with Fetch alone.
+//! The Raft quorum over `__cluster_metadata` (KRaft, KIP-595): Vote, BeginQuorumEpoch and
+//! EndQuorumEpoch. Records are replicated with Fetch alone.
 //!
 //! | role | means | becomes |
 //! |---|---|---|
@@ -11,16 +11,16 @@
 //! | follower | fetches from the leader | prospective (voters) or unattached (observers) when no fetch succeeds for the fetch timeout; unattached when the leader ends its epoch |
 //! | resigned | was the leader of this epoch, and can't lead in it again | prospective when the election timeout ends |
 //!
-//! In every role, a message with a higher epoch makes the node unattached in that epoch, or a follower if the message
-//! names the leader.
+//! In every role, a message with a higher epoch makes the node unattached in that epoch, or a
+//! follower if the message names the leader.
 //!
-//! A node grants a pre-vote (KIP-996) if its log is not longer than the log of the node that asks, and if it does not
-//! hear a leader. A leader hears itself. A follower hears its leader from the first fetch response until the connection
-//! closes.
+//! A node grants a pre-vote (KIP-996) if its log is not longer than the log of the node that asks,
+//! and if it does not hear a leader. A leader hears itself. A follower hears its leader from the
+//! first fetch response until the connection closes.
 //!
-//! Snapshots replace the beginning of the log (`snapshot`), and the voters are named by records of the log (`voters`,
-//! `changing`). A node that the newest set of voters does not name is an observer. It may start an election only while
-//! that set is not yet committed.
+//! Snapshots replace the beginning of the log (`snapshot`), and the voters are named by records of
+//! the log (`voters`, `changing`). A node that the newest set of voters does not name is an
+//! observer. It may start an election only while that set is not yet committed.
 //!
 //! Epoch and vote are durable before the node sends any message of that epoch (`outbox`).
 //!
@@ -128,7 +128,8 @@ struct Announced {
 }
 
 impl Quorum {
-    /// Opens the node with the logs and the state that storage holds, and removes them from `recovered`.
+    /// Opens the node with the logs and the state that storage holds, and removes them from
+    /// `recovered`.
     pub fn open(
         turn: &mut Turn<'_>,
         config: &BrokerConfig,
@@ -145,7 +146,8 @@ impl Quorum {
         };
         let Quorum { node, role, .. } = &mut quorum;
         node.name_directory(turn);
-        // The role is chosen after `name_directory`, because the directory id decides whether this node votes.
+        // The role is chosen after `name_directory`, because the directory id decides whether this
+        // node votes.
         *role = Role::first(node, turn.now);
         if node.voters.ids().len() == 1 && node.is_voter() && node.may_start_election() {
             // The only voter needs no one else's vote.
@@ -161,7 +163,8 @@ impl Quorum {
         self.node.leader
     }
 
-    /// True for the leader, and for a follower whose fetches are answered. Such a node grants no pre-vote.
+    /// True for the leader, and for a follower whose fetches are answered. Such a node grants no
+    /// pre-vote.
     pub fn hears_leader(&self) -> bool {
         self.role.hears_leader()
     }
@@ -171,8 +174,8 @@ impl Quorum {
         self.node.voters.ids()
     }
 
-    /// A voter's directory id (KIP-853): the storage that it votes with. Nil until the voter has announced it; `None`
-    /// if `id` is not a voter.
+    /// A voter's directory id (KIP-853): the storage that it votes with. Nil until the voter has
+    /// announced it; `None` if `id` is not a voter.
     pub fn voter_directory(&self, id: BrokerId) -> Option<Uuid> {
         self.node.voters.directory(id)
     }
@@ -192,8 +195,8 @@ impl Quorum {
         self.node.is_leader()
     }
 
-    /// True once a record of this leader's own epoch is committed. Only then is every earlier record committed as well
-    /// (Raft 5.4.2).
+    /// True once a record of this leader's own epoch is committed. Only then is every earlier
+    /// record committed as well (Raft 5.4.2).
     pub fn leadership_established(&self) -> bool {
         matches!(&self.role, Role::Leader(leadership) if leadership.is_established(&self.node))
     }
@@ -256,8 +259,8 @@ impl Quorum {
 
     // --- what comes in ---
 
-    /// Appends the controller's batch as leader. The batch is committed when the high watermark reaches the offset
-    /// returned.
+    /// Appends the controller's batch as leader. The batch is committed when the high watermark
+    /// reaches the offset returned.
     pub fn append(&mut self, turn: &mut Turn<'_>, records: &Bytes) -> Result<Offset, NotLeader> {
         let appended = self.role.append(&mut self.node, turn, records);
         if appended.is_err() {
@@ -266,7 +269,8 @@ impl Quorum {
         appended
     }
 
-    /// Ends this node's leadership and announces it, so that another voter starts an election at once.
+    /// Ends this node's leadership and announces it, so that another voter starts an election at
+    /// once.
     pub fn resign(&mut self, turn: &mut Turn<'_>) {
         self.role.resign(&mut self.node, turn);
         self.announce(turn);
@@ -402,7 +406,8 @@ impl Quorum {
         }
     }
 
-    /// Closes the connections whose responses were held back, and resigns. The node takes part again when storage works.
+    /// Closes the connections whose responses were held back, and resigns. The node takes part
+    /// again when storage works.
     fn storage_failed(&mut self, turn: &mut Turn<'_>, coded: Coded) {
         turn.fx
             .event_because(coded, |reason| ClusterEvent::StorageFailed { reason });
@@ -440,7 +445,8 @@ impl Quorum {
         self.role.hears_leader() && !changes
     }
 
-    /// Counts the other nodes as heard `now`, and lets the timeouts for them begin at `at`. Waiting fetches end then.
+    /// Counts the other nodes as heard `now`, and lets the timeouts for them begin at `at`. Waiting
+    /// fetches end then.
     pub fn renew_peers(&mut self, now: Instant, at: Instant) {
         let fetch_timeout = self.node.config.quorum_fetch_timeout();
         match &mut self.role {

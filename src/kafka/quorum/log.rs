@@ -1,4 +1,5 @@
-//! The metadata log on this node, with the voters that its records name and the snapshot that replaces its beginning.
+//! The metadata log on this node, with the voters that its records name and the snapshot that
+//! replaces its beginning.
 
 use bytes::Bytes;
 
@@ -68,7 +69,8 @@ impl Node {
         Ok(())
     }
 
-    /// Truncates the log to where it agrees with the leader's, whose records of `epoch` end at `end`.
+    /// Truncates the log to where it agrees with the leader's, whose records of `epoch` end at
+    /// `end`.
     pub(super) fn truncate_to_leader(
         &mut self,
         turn: &mut Turn<'_>,
@@ -89,8 +91,9 @@ impl Node {
         self.submit_log_io(turn);
     }
 
-    /// Makes the log begin at the snapshot in force. A log that ends before the snapshot is emptied and starts at the
-    /// snapshot's end. Returns true in that case, because the snapshot may name other voters.
+    /// Makes the log begin at the snapshot in force. A log that ends before the snapshot is emptied
+    /// and starts at the snapshot's end. Returns true in that case, because the snapshot may name
+    /// other voters.
     pub(super) fn begin_log_at_snapshot(&mut self) -> bool {
         let Some(snapshot) = self.snapshots.latest() else {
             return false;
@@ -108,7 +111,8 @@ impl Node {
         behind
     }
 
-    /// Deletes the records that the snapshot replaces. While the log is busy this does nothing, and `tick` tries again.
+    /// Deletes the records that the snapshot replaces. While the log is busy this does nothing, and
+    /// `tick` tries again.
     pub(super) fn trim_log(&mut self) {
         if let Some(start) = self.snapshots.start()
             && self.log.log_start_offset() < start.end

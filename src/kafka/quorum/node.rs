@@ -1,5 +1,6 @@
-//! The state that all parts of the quorum share: this node's epoch and vote, the leader, the voters and the metadata
-//! log. Each part owns the work that waits for it, and is called with `&mut Node` and `&mut Turn`.
+//! The state that all parts of the quorum share: this node's epoch and vote, the leader, the voters
+//! and the metadata log. Each part owns the work that waits for it, and is called with `&mut Node`
+//! and `&mut Turn`.
 
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::mutation::{Mutation, mutated};
@@ -44,7 +45,8 @@ pub(super) struct Restart {
     pub(super) lost_voters: SortedSet<BrokerId>,
     /// The lost voters whose new storage is asked in this election.
     pub(super) replaced_voters: SortedSet<BrokerId>,
-    /// True if this node is a lost voter whose new storage has a longer log than a candidate that needs its vote.
+    /// True if this node is a lost voter whose new storage has a longer log than a candidate that
+    /// needs its vote.
     pub(super) replaces_itself: bool,
 }
 
@@ -56,7 +58,8 @@ pub(super) struct Node {
     pub(super) rng: Rng,
     /// The epoch, the vote and the directory id.
     pub(super) state: QuorumState,
-    /// The leader of the epoch, as far as this node knows; this node itself while it leads. `Role::enter` sets it.
+    /// The leader of the epoch, as far as this node knows; this node itself while it leads.
+    /// `Role::enter` sets it.
     pub(super) leader: Option<BrokerId>,
     pub(super) voters: Voters,
     pub(super) log: PartitionLog,
@@ -143,7 +146,8 @@ impl Node {
         self.voters.votes(self.id, self.state.directory)
     }
 
-    /// True if a request for the voter with this directory id is for this node. A nil id is for any storage.
+    /// True if a request for the voter with this directory id is for this node. A nil id is for any
+    /// storage.
     pub(super) fn is_asked_as(&self, directory: Uuid) -> bool {
         directory.is_nil()
             || directory == self.state.directory
@@ -167,10 +171,10 @@ impl Node {
         counted / 2 + 1
     }
 
-    /// True if this node may start an election: it is a voter, or the newest set of voters leaves it out and is not
-    /// committed yet (Raft's dissertation, 4.2.2). The exception is needed with two voters, when only the removed one
-    /// has the record of its removal. Its log is longer, so it grants no vote to the other, and the other can't win
-    /// without it.
+    /// True if this node may start an election: it is a voter, or the newest set of voters leaves
+    /// it out and is not committed yet (Raft's dissertation, 4.2.2). The exception is needed with
+    /// two voters, when only the removed one has the record of its removal. Its log is longer, so
+    /// it grants no vote to the other, and the other can't win without it.
     pub(super) fn may_start_election(&self) -> bool {
         let open = self
             .voters
@@ -182,8 +186,8 @@ impl Node {
                 || (open && self.voters.leaves_out(self.id, self.state.directory)))
     }
 
-    /// Counts a voter's response, which names `epoch`: it was sent after the pause, from the storage that the voter votes
-    /// with.
+    /// Counts a voter's response, which names `epoch`: it was sent after the pause, from the
+    /// storage that the voter votes with.
     pub(super) fn heard_since(&mut self, voter: BrokerId, epoch: i32) {
         if let Some(recheck) = &mut self.recheck
             && LeaderEpoch(epoch) == self.state.epoch
@@ -192,14 +196,16 @@ impl Node {
         }
     }
 
-    /// True if the voter has answered since the last pause, or if the check after that pause is complete.
+    /// True if the voter has answered since the last pause, or if the check after that pause is
+    /// complete.
     pub(super) fn has_heard(&self, voter: BrokerId) -> bool {
         self.recheck
             .as_ref()
             .is_none_or(|recheck| recheck.heard.contains(&voter))
     }
 
-    /// Between one and two election timeouts, at random, so that the voters do not all start an election at the same time.
+    /// Between one and two election timeouts, at random, so that the voters do not all start an
+    /// election at the same time.
     pub(super) fn random_election_timeout(&mut self) -> Duration {
         let base = self.config.quorum_election_timeout().as_millis() as u64;
         Duration::from_millis(base + self.rng.below(base.max(1)))
@@ -233,9 +239,11 @@ impl Node {
         (*known != own).then_some(own)
     }
 
-    /// Writes the epoch and the vote. Messages of the new epoch are held back until they are durable.
+    /// Writes the epoch and the vote. Messages of the new epoch are held back until they are
+    /// durable.
     pub(super) fn persist(&mut self, turn: &mut Turn<'_>) {
-        // Flushed to the disk, like the log's appends: Raft relies on nodes that forget neither their vote nor their log.
+        // Flushed to the disk, like the log's appends: Raft relies on nodes that forget neither
+        // their vote nor their log.
         let (key, value) = (QUORUM_STATE_KEY.to_owned(), self.state.encode());
         self.ios.submit(
             turn,
@@ -293,7 +301,8 @@ impl Node {
         }
     }
 
-    /// Sends the messages that were held back. Returns true if this node may lead now; the caller then calls it again.
+    /// Sends the messages that were held back. Returns true if this node may lead now; the caller
+    /// then calls it again.
     pub(super) fn release_held(&mut self, turn: &mut Turn<'_>) -> bool {
         while self.state_is_stored() {
             match self.outbox.held.pop_front() {

@@ -1,5 +1,6 @@
-//! The messages that a node sends to others. Its epoch and vote are durable before it sends any message of that epoch.
-//! While they are being written, responses and requests are held back, and the node does not act in the new epoch.
+//! The messages that a node sends to others. Its epoch and vote are durable before it sends any
+//! message of that epoch. While they are being written, responses and requests are held back, and
+//! the node does not act in the new epoch.
 
 use std::collections::VecDeque;
 
@@ -52,7 +53,8 @@ pub(super) struct Outbox {
 }
 
 impl Outbox {
-    /// Takes note of the response to a request, or of its failure. `None` if this node no longer waits for it.
+    /// Takes note of the response to a request, or of its failure. `None` if this node no longer
+    /// waits for it.
     pub(super) fn answered(&mut self, id: RequestId) -> Option<(Purpose, LeaderEpoch)> {
         self.sent.remove(&id)
     }
@@ -62,7 +64,8 @@ impl Outbox {
         self.sent.retain(|_, (purpose, _)| keep(*purpose));
     }
 
-    /// Makes this node the leader once its vote for itself is durable, if a majority has granted its vote by then.
+    /// Makes this node the leader once its vote for itself is durable, if a majority has granted
+    /// its vote by then.
     pub(super) fn lead_when_stored(&mut self) {
         self.held.push_back(Held::Lead);
     }

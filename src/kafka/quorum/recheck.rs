@@ -1,11 +1,12 @@
-//! Time that jumps: after a pause (a frozen worker, a sleeping laptop) a node's knowledge of the quorum may be out of
-//! date. The node must not act on it until it has checked.
+//! Time that jumps: after a pause (a frozen worker, a sleeping laptop) a node's knowledge of the
+//! quorum may be out of date. The node must not act on it until it has checked.
 //!
 //! The check is Raft's rule for reads (section 6.4 of the thesis), in two parts:
 //!
-//! 1. A majority of the voters answers that it knows no later epoch. No other leader was elected during the pause.
-//! 2. The leader's high watermark has passed a record of the leader's own epoch. Before that, a new leader may know
-//!    only an old high watermark.
+//! 1. A majority of the voters answers that it knows no later epoch. No other leader was elected
+//!    during the pause.
+//! 2. The leader's high watermark has passed a record of the leader's own epoch. Before that, a new
+//!    leader may know only an old high watermark.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedSet;
@@ -20,8 +21,8 @@ use super::role::Role;
 use super::{Quorum, RETRY};
 
 impl Quorum {
-    /// Starts the check after this node was paused for `late`. A leader resigns if it was paused for longer than a
-    /// leader may be without fetches from a majority.
+    /// Starts the check after this node was paused for `late`. A leader resigns if it was paused
+    /// for longer than a leader may be without fetches from a majority.
     pub fn time_jumped(&mut self, turn: &mut Turn<'_>, late: Duration) {
         let node = &mut self.node;
         if node.is_voter() && node.voters.ids().len() == 1 {
@@ -44,8 +45,8 @@ impl Quorum {
         }
     }
 
-    /// True until the check is complete and this node has replayed everything that is committed. `replayed` is the next
-    /// offset to replay.
+    /// True until the check is complete and this node has replayed everything that is committed.
+    /// `replayed` is the next offset to replay.
     pub fn is_doubtful(&self, replayed: Offset) -> bool {
         let node = &self.node;
         let committed = match &self.role {

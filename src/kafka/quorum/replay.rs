@@ -1,4 +1,5 @@
-//! What the broker replays: committed batches, each once and in order, and the snapshot that replaces the first ones.
+//! What the broker replays: committed batches, each once and in order, and the snapshot that
+//! replaces the first ones.
 
 use bytes::Bytes;
 
@@ -83,7 +84,8 @@ impl Replay {
             && node.is_current(read)
             && read.from == self.at
         {
-            // The replay stops at damaged storage: without one of its records the metadata image would be wrong.
+            // The replay stops at damaged storage: without one of its records the metadata image
+            // would be wrong.
             let bytes = node
                 .log
                 .supply(chunks, read.from, node.high_watermark, REPLAY_BYTES, true)

@@ -127,7 +127,8 @@ pub(super) fn fetch_request(node: &Node, max_wait_ms: i32) -> FetchRequest {
         .with_topics(vec![topic])
 }
 
-/// Sends the leader UpdateRaftVoter when the log has another endpoint or directory id for this voter.
+/// Sends the leader UpdateRaftVoter when the log has another endpoint or directory id for this
+/// voter.
 pub(super) fn update_voter(node: &mut Node, turn: &mut Turn<'_>, leader: BrokerId) {
     let Some(own) = node
         .outdated_voter()

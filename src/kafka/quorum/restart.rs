@@ -1,5 +1,6 @@
-//! Elections after a restart. Raft assumes that no voter forgets anything, but storage can be damaged or deleted while
-//! brokers are down. These rules keep a voter with a shortened log from winning against a voter that has more:
+//! Elections after a restart. Raft assumes that no voter forgets anything, but storage can be
+//! damaged or deleted while brokers are down. These rules keep a voter with a shortened log from
+//! winning against a voter that has more:
 //!
 //! | situation | rule |
 //! |---|---|
@@ -71,8 +72,8 @@ impl Node {
                 <= now
     }
 
-    /// Call it when the node leads, or its leader has answered a fetch. Deletes the damaged metadata, which the leader's
-    /// will replace, and returns true if there was any.
+    /// Call it when the node leads, or its leader has answered a fetch. Deletes the damaged
+    /// metadata, which the leader's will replace, and returns true if there was any.
     pub(super) fn end_restart(&mut self, turn: &mut Turn<'_>) -> bool {
         let is_damaged = std::mem::take(&mut self.restart).is_damaged;
         if is_damaged {

@@ -1,4 +1,5 @@
-//! A node's role, with the work that waits in it, and the changes from one role to another (see the table in `mod.rs`).
+//! A node's role, with the work that waits in it, and the changes from one role to another (see the
+//! table in `mod.rs`).
 
 use bytes::Bytes;
 
@@ -16,8 +17,8 @@ use super::node::Node;
 use super::requests::{ask_around, send_end_epoch};
 use super::{NotLeader, QuorumState, RETRY};
 
-/// A node that has just started waits between this long and twice as long before it starts an election. The lowest voter
-/// stands sooner if all are connected: see `starting`.
+/// A node that has just started waits between this long and twice as long before it starts an
+/// election. The lowest voter stands sooner if all are connected: see `starting`.
 const FIRST_ELECTION: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Clone)]
@@ -55,8 +56,8 @@ impl Role {
             ..
         } = &mut role
         {
-            // The node finds a working leader with its first fetches, sooner than this. Without a leader there is no
-            // reason to wait long.
+            // The node finds a working leader with its first fetches, sooner than this. Without a
+            // leader there is no reason to wait long.
             let more = node.rng.below(FIRST_ELECTION.as_millis() as u64);
             *at = now + FIRST_ELECTION + Duration::from_millis(more);
         }
@@ -77,7 +78,8 @@ impl Role {
         }
     }
 
-    /// True for the leader, and for a follower whose fetches are answered. Such a node grants no pre-vote.
+    /// True for the leader, and for a follower whose fetches are answered. Such a node grants no
+    /// pre-vote.
     pub(super) fn hears_leader(&self) -> bool {
         match self {
             Role::Leader(_) => true,
@@ -121,7 +123,8 @@ impl Role {
             Role::Unattached { .. } | Role::Resigned { .. } => {}
             Role::Prospective(_) | Role::Candidate(_) => self.tick_candidate(node, turn),
             Role::Leader(leadership) if leadership.has_lost_majority(node, turn.now) => {
-                // Without a majority the leader can't commit anything, and another leader may exist already.
+                // Without a majority the leader can't commit anything, and another leader may exist
+                // already.
                 self.step_down(node, turn);
             }
             Role::Leader(leadership) => {
@@ -186,8 +189,8 @@ impl Role {
             return false;
         }
         match (leader, &*self) {
-            // The voters' pre-votes decide whether this node follows its previous leader again; that they name the
-            // leader is not enough.
+            // The voters' pre-votes decide whether this node follows its previous leader again;
+            // that they name the leader is not enough.
             (Some(leader), Role::Prospective(candidacy))
                 if candidacy.leader == Some(leader) && epoch == node.state.epoch =>
             {
@@ -240,7 +243,8 @@ impl Role {
         }
     }
 
-    /// Moves to `epoch` if it is higher than this node's. In a new epoch this node has not voted, and knows no leader.
+    /// Moves to `epoch` if it is higher than this node's. In a new epoch this node has not voted,
+    /// and knows no leader.
     pub(super) fn see_epoch(&mut self, node: &mut Node, turn: &mut Turn<'_>, epoch: LeaderEpoch) {
         if epoch <= node.state.epoch {
             return;
@@ -252,8 +256,8 @@ impl Role {
             ..node.state
         };
         node.persist(turn);
-        // A higher epoch alone does not postpone this node's own election. Otherwise a candidate that can't win
-        // would keep the others from starting one.
+        // A higher epoch alone does not postpone this node's own election. Otherwise a candidate
+        // that can't win would keep the others from starting one.
         let standing = match self {
             Role::Unattached { election_at, .. } => *election_at,
             Role::Prospective(candidacy) | Role::Candidate(candidacy) => {
@@ -267,7 +271,8 @@ impl Role {
         }
     }
 
-    /// Ends this node's leadership and announces it, so that another voter starts an election at once.
+    /// Ends this node's leadership and announces it, so that another voter starts an election at
+    /// once.
     pub(super) fn resign(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         if let Role::Leader(leadership) = self {
             let successors = leadership.successors(node);
@@ -310,7 +315,8 @@ impl Role {
         }
     }
 
-    /// Appends a batch as leader. It is committed when the high watermark reaches the offset returned.
+    /// Appends a batch as leader. It is committed when the high watermark reaches the offset
+    /// returned.
     pub(super) fn append(
         &mut self,
         node: &mut Node,
@@ -355,8 +361,8 @@ impl Role {
         }
     }
 
-    /// Raises the leader's high watermark, and answers the requests that wait for it. A leader that the voters have
-    /// removed resigns once the new set of voters is committed.
+    /// Raises the leader's high watermark, and answers the requests that wait for it. A leader that
+    /// the voters have removed resigns once the new set of voters is committed.
     pub(super) fn advance_high_watermark(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         let Role::Leader(leadership) = self else {
             return;

@@ -1,5 +1,5 @@
-//! The leader's side of Fetch and FetchSnapshot 0-1 (KIP-630): other nodes replicate the metadata log with them. A
-//! fetch that finds nothing new waits at the leader.
+//! The leader's side of Fetch and FetchSnapshot 0-1 (KIP-630): other nodes replicate the metadata
+//! log with them. A fetch that finds nothing new waits at the leader.
 
 use bytes::Bytes;
 
@@ -245,7 +245,8 @@ impl Leadership {
     }
 }
 
-/// Where a follower's log diverges from this one; `None` if the two are the same up to offset `from`.
+/// Where a follower's log diverges from this one; `None` if the two are the same up to offset
+/// `from`.
 fn divergence(node: &Node, last_epoch: LeaderEpoch, from: Offset) -> Option<Divergence> {
     let before_log = node.snapshots.start().is_some_and(|start| {
         from < start.end

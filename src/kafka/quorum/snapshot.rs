@@ -1,10 +1,11 @@
-//! Snapshots of the metadata log (KIP-630). A snapshot replaces the beginning of the log: its records produce the same
-//! metadata image as all records that it replaces. Its id is the end offset and the epoch of the last of those records.
-//! Its bytes are Kafka's: a control batch with SnapshotHeader and the voters, batches of records, and a control batch
-//! with SnapshotFooter.
+//! Snapshots of the metadata log (KIP-630). A snapshot replaces the beginning of the log: its
+//! records produce the same metadata image as all records that it replaces. Its id is the end
+//! offset and the epoch of the last of those records. Its bytes are Kafka's: a control batch with
+//! SnapshotHeader and the voters, batches of records, and a control batch with SnapshotFooter.
 //!
-//! Each node writes its own snapshots (`snapshots.rs`). A node that needs records from before the beginning of the leader's
-//! log fetches the leader's snapshot (`fetching.rs`). Storage keeps a row for each snapshot:
+//! Each node writes its own snapshots (`snapshots.rs`). A node that needs records from before the
+//! beginning of the leader's log fetches the leader's snapshot (`fetching.rs`). Storage keeps a row
+//! for each snapshot:
 //!
 //! ```text
 //!  0  version    i16  1

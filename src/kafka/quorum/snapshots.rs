@@ -1,7 +1,8 @@
-//! The snapshots that a node keeps. Storage keeps them one after another in a log of their own (`LogId::SNAPSHOTS`),
-//! addressed by byte position. A row (`snapshot.rs`) is written once all bytes of a snapshot are durable; only then is
-//! the snapshot in force, and the log's beginning may be deleted. Bytes after the last row belong to a snapshot that was
-//! never completed; the next snapshot truncates them first.
+//! The snapshots that a node keeps. Storage keeps them one after another in a log of their own
+//! (`LogId::SNAPSHOTS`), addressed by byte position. A row (`snapshot.rs`) is written once all
+//! bytes of a snapshot are durable; only then is the snapshot in force, and the log's beginning may
+//! be deleted. Bytes after the last row belong to a snapshot that was never completed; the next
+//! snapshot truncates them first.
 
 use std::collections::VecDeque;
 
@@ -120,7 +121,8 @@ impl Snapshots {
             self.start.unwrap_or_default(),
             self.latest().map(|found| found.id).unwrap_or_default(),
         );
-        // A fetched snapshot replaces the whole log. The node's own was made from records that the log still has.
+        // A fetched snapshot replaces the whole log. The node's own was made from records that the
+        // log still has.
         let has_records = start.end < id.end
             && start.epoch <= id.epoch
             && id.end <= log.log_end_offset()
@@ -188,7 +190,8 @@ impl Snapshots {
         self.start = self.latest().map(|snapshot| snapshot.id);
     }
 
-    /// When the next snapshot is due; `None` without new records, or while a snapshot is being written.
+    /// When the next snapshot is due; `None` without new records, or while a snapshot is being
+    /// written.
     pub(super) fn due_at(&self, replayed: Offset) -> Option<Instant> {
         let end = self
             .latest()
@@ -207,7 +210,8 @@ impl Snapshots {
 
     /// Writes this node's own snapshot.
     pub(super) fn write(&mut self, turn: &mut Turn<'_>, ios: &mut Ios, snapshot: Snapshot) {
-        // The log keeps the records since the previous snapshot, so that a node that is a little behind needs no snapshot.
+        // The log keeps the records since the previous snapshot, so that a node that is a little
+        // behind needs no snapshot.
         let start = self
             .latest()
             .map_or(SnapshotId::default(), |before| before.id);
@@ -230,7 +234,8 @@ impl Snapshots {
         fetched: bool,
     ) {
         let base = self.next_base;
-        // Removes an incomplete snapshot, and makes the storage accept writes again after a failure.
+        // Removes an incomplete snapshot, and makes the storage accept writes again after a
+        // failure.
         let cut = IoOp::Truncate {
             log: LogId::SNAPSHOTS,
             to: base,
@@ -249,8 +254,8 @@ impl Snapshots {
         });
     }
 
-    /// Handles the end of an operation on the snapshots, and continues the write in progress. `None` until that write
-    /// ends.
+    /// Handles the end of an operation on the snapshots, and continues the write in progress.
+    /// `None` until that write ends.
     pub(super) fn io_ended(
         &mut self,
         turn: &mut Turn<'_>,

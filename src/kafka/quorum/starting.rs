@@ -1,7 +1,8 @@
 //! What a node does when a peer connects, so that a cluster that starts waits for no timer.
 //!
-//! Only the voter with the lowest id stands early, because several candidates would split the vote. It begins with
-//! pre-votes as always. If there is a leader already, the voters refuse them and name that leader.
+//! Only the voter with the lowest id stands early, because several candidates would split the vote.
+//! It begins with pre-votes as always. If there is a leader already, the voters refuse them and
+//! name that leader.
 
 use tabmq_base::time::Instant;
 use tabmq_base::types::{BrokerId, Offset};
@@ -15,7 +16,8 @@ use super::role::Role;
 
 /// For the broker. It is a trait so that the released `Quorum` gets no new method.
 pub trait Starting {
-    /// Sends what has waited for a connection with `peer`. `is_connected` tells whether another node has one.
+    /// Sends what has waited for a connection with `peer`. `is_connected` tells whether another
+    /// node has one.
     fn peer_connected(
         &mut self,
         turn: &mut Turn<'_>,
@@ -23,7 +25,8 @@ pub trait Starting {
         is_connected: impl Fn(BrokerId) -> bool,
     );
 
-    /// The end of the records that this node has, or knows to be committed. A follower may not have fetched them all.
+    /// The end of the records that this node has, or knows to be committed. A follower may not have
+    /// fetched them all.
     fn known_end_offset(&self) -> Offset;
 }
 

@@ -1,4 +1,5 @@
-//! The state that a quorum node must never forget: its epoch, its vote and its directory id. Stored as:
+//! The state that a quorum node must never forget: its epoch, its vote and its directory id. Stored
+//! as:
 //!
 //! ```text
 //!  0  version    i16  1
@@ -19,8 +20,8 @@ pub struct QuorumState {
     pub epoch: LeaderEpoch,
     /// The candidate that this node voted for in the epoch.
     pub voted_for: Option<BrokerId>,
-    /// The directory id (KIP-853). It names this storage: a node that lost its storage is no longer the same voter. Nil
-    /// in a new storage.
+    /// The directory id (KIP-853). It names this storage: a node that lost its storage is no longer
+    /// the same voter. Nil in a new storage.
     pub directory: Uuid,
 }
 

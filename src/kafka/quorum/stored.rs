@@ -14,7 +14,8 @@ use super::snapshots::Snapshots;
 use super::voters::Voters;
 use super::{QUORUM_STATE_KEY, QuorumState};
 
-/// The newest bytes of the metadata log stay in memory, up to this many; older ones are read from storage.
+/// The newest bytes of the metadata log stay in memory, up to this many; older ones are read from
+/// storage.
 const TAIL_BYTES: usize = 16 * 1024 * 1024;
 
 /// The quorum's part of a storage.
@@ -25,7 +26,8 @@ pub(super) struct Stored {
     /// The log's operations, which remove a torn write.
     pub(super) ops: Vec<IoOp>,
     pub(super) voters: Voters,
-    /// True if the snapshot or the log is damaged. Both are then empty here, and unchanged in storage.
+    /// True if the snapshot or the log is damaged. Both are then empty here, and unchanged in
+    /// storage.
     pub(super) is_damaged: bool,
 }
 
@@ -85,7 +87,8 @@ impl Stored {
             .latest_epoch()
             .max(snapshots.latest().map(|snapshot| snapshot.id.epoch));
         if let Some(epoch) = epoch.filter(|epoch| *epoch > state.epoch) {
-            // The state is lost, and with it the vote. With a new directory id the node can't vote twice.
+            // The state is lost, and with it the vote. With a new directory id the node can't vote
+            // twice.
             state = QuorumState {
                 epoch,
                 ..QuorumState::default()

@@ -1,7 +1,8 @@
-//! The transfer of a snapshot from the leader, with FetchSnapshot (KIP-630). A node fetches the leader's snapshot when the
-//! leader's log begins after the end of the node's own. The snapshot comes in pieces and is kept in memory until it is
-//! complete. A failed piece, a new leader or a restart begins the transfer again. The complete snapshot is checked, written
-//! to storage, and in force once that write is durable.
+//! The transfer of a snapshot from the leader, with FetchSnapshot (KIP-630). A node fetches the
+//! leader's snapshot when the leader's log begins after the end of the node's own. The snapshot
+//! comes in pieces and is kept in memory until it is complete. A failed piece, a new leader or a
+//! restart begins the transfer again. The complete snapshot is checked, written to storage, and in
+//! force once that write is durable.
 
 use bytes::{Bytes, BytesMut};
 
@@ -68,7 +69,8 @@ impl Transfer {
             && (1..=SNAPSHOT_BYTES_MAX as i64).contains(&piece.size)
     }
 
-    /// Adds the next piece. `Err` with the transfer while pieces are missing; `Ok(None)` if the snapshot is damaged.
+    /// Adds the next piece. `Err` with the transfer while pieces are missing; `Ok(None)` if the
+    /// snapshot is damaged.
     pub(super) fn add(
         mut self,
         piece: &fetch_snapshot_response::PartitionSnapshot,

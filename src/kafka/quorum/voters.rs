@@ -1,5 +1,6 @@
-//! The voters (KIP-853). The configuration's voters are in force until the log has a VotersRecord. From then on the newest
-//! VotersRecord is in force, as soon as it is appended. Earlier sets are kept, because the end of the log may be truncated.
+//! The voters (KIP-853). The configuration's voters are in force until the log has a VotersRecord.
+//! From then on the newest VotersRecord is in force, as soon as it is appended. Earlier sets are
+//! kept, because the end of the log may be truncated.
 
 use bytes::Bytes;
 
@@ -14,11 +15,14 @@ use super::Snapshot;
 /// See the file's head.
 #[derive(Debug, Clone)]
 pub(super) struct Voters {
-    /// The voters that the configuration names. Once the log names others, this node still asks them for the leader.
+    /// The voters that the configuration names. Once the log names others, this node still asks
+    /// them for the leader.
     configured: SortedSet<BrokerId>,
-    /// The sets of voters that the log names, with the offsets of their records. Ascending by offset.
+    /// The sets of voters that the log names, with the offsets of their records. Ascending by
+    /// offset.
     sets: Vec<(Offset, Vec<Voter>)>,
-    /// The voters in force, with their directory ids; nil for a voter that has not announced its own yet.
+    /// The voters in force, with their directory ids; nil for a voter that has not announced its
+    /// own yet.
     in_force: SortedMap<BrokerId, Uuid>,
 }
 
@@ -79,7 +83,8 @@ impl Voters {
         }
     }
 
-    /// Removes the sets at `end` and after it, and puts the one before them in force. True if there were any.
+    /// Removes the sets at `end` and after it, and puts the one before them in force. True if there
+    /// were any.
     pub(super) fn truncate(&mut self, end: Offset) -> bool {
         let before = self.sets.len();
         self.sets.retain(|(offset, _)| *offset < end);
@@ -151,14 +156,16 @@ impl Voters {
         self.in_force.get(&id).copied()
     }
 
-    /// True if `id` is a voter in force with this directory id. A nil id on either side matches any.
+    /// True if `id` is a voter in force with this directory id. A nil id on either side matches
+    /// any.
     pub(super) fn votes(&self, id: BrokerId, directory: Uuid) -> bool {
         let known = self.directory(id);
         known.is_some_and(|known| known == directory || known.is_nil() || directory.is_nil())
             || (known.is_some() && mutated(Mutation::OtherStorageVotes))
     }
 
-    /// The voters in force, as a VotersRecord names them. `own` is this node's entry while the log names none.
+    /// The voters in force, as a VotersRecord names them. `own` is this node's entry while the log
+    /// names none.
     pub(super) fn list(&self, own: Voter) -> Vec<Voter> {
         if let Some((_, voters)) = self.latest() {
             return voters.to_vec();

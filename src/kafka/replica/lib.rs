@@ -1,5 +1,5 @@
-//! Replicas of partitions on one broker: roles, ISR, high watermark, followers' fetches, and the requests that wait for
-//! them.
+//! Replicas of partitions on one broker: roles, ISR, high watermark, followers' fetches, and the
+//! requests that wait for them.
 //!
 //! - `manager`: the entry points. It calls the parts below, and ends each turn.
 //! - `writes`, `reads`: requests. Each part owns its waiting requests, in a `purgatory`.
@@ -7,8 +7,8 @@
 //! - `maintenance`: storage operations, damage and periodic work.
 //! - `state`: what the parts share.
 //!
-//! This code does no I/O: its inputs are requests, responses, completed storage operations and time; its output is
-//! `Effects`.
+//! This code does no I/O: its inputs are requests, responses, completed storage operations and
+//! time; its output is `Effects`.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]

@@ -1,4 +1,5 @@
-//! Tells the controller where the logs of partitions without a leader end, so that it can elect the best replica.
+//! Tells the controller where the logs of partitions without a leader end, so that it can elect the
+//! best replica.
 
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::error::code_of;
@@ -13,8 +14,9 @@ use tabmq_protocol::messages::{
 use super::ReplicaManager;
 
 impl ReplicaManager {
-    /// Answers the controller with each log's durable end and last epoch. They come with CORRUPT_MESSAGE if the log is
-    /// damaged before its end, and with KAFKA_STORAGE_ERROR if it has lost its end.
+    /// Answers the controller with each log's durable end and last epoch. They come with
+    /// CORRUPT_MESSAGE if the log is damaged before its end, and with KAFKA_STORAGE_ERROR if it has
+    /// lost its end.
     #[doc(hidden)]
     pub fn log_ends(&self, request: &OffsetForLeaderEpochRequest) -> OffsetForLeaderEpochResponse {
         let topics = request.topics.iter().map(|topic| {

@@ -1,8 +1,9 @@
-//! The replicas of one broker (Kafka's `ReplicaManager`): passes requests, responses and completed storage operations
-//! to the part that they concern.
+//! The replicas of one broker (Kafka's `ReplicaManager`): passes requests, responses and completed
+//! storage operations to the part that they concern.
 //!
-//! Each entry point notes the partitions that it changes (`Replicas::touched`), and ends with `finish`, which raises high
-//! watermarks, wakes waiting requests, and sends fetches and ISR changes.
+//! Each entry point notes the partitions that it changes (`Replicas::touched`), and ends with
+//! `finish`, which raises high watermarks, wakes waiting requests, and sends fetches and ISR
+//! changes.
 
 use bytes::Bytes;
 
@@ -77,8 +78,8 @@ pub struct ReplicaManager {
 }
 
 impl ReplicaManager {
-    /// Opens the logs found in storage. Each waits until the metadata log assigns its partition to this broker. The
-    /// caller must have removed the metadata log itself from `recovered`.
+    /// Opens the logs found in storage. Each waits until the metadata log assigns its partition to
+    /// this broker. The caller must have removed the metadata log itself from `recovered`.
     pub fn new(config: &BrokerConfig, recovered: Opened, rng: Rng, turn: &mut Turn<'_>) -> Self {
         let session_slots = config.fetch_session_cache_slots().max(0) as usize;
         let mut manager = Self {
@@ -118,8 +119,8 @@ impl ReplicaManager {
         manager
     }
 
-    /// True if opening has found no sign of lost records. Call it right after `new`. `has_metadata`: whether the storage
-    /// had a metadata log.
+    /// True if opening has found no sign of lost records. Call it right after `new`.
+    /// `has_metadata`: whether the storage had a metadata log.
     #[doc(hidden)]
     pub fn check_storage(&mut self, has_metadata: bool) -> bool {
         self.has_lost_storage =
@@ -153,9 +154,9 @@ impl ReplicaManager {
         self.replicas.config = config.clone();
     }
 
-    /// Applies changed partitions of the whole cluster. (Requests for partitions that are not replicated here are
-    /// answered with NOT_LEADER_OR_FOLLOWER.) `removed`: the logs of deleted partitions. `broker_epoch`: this broker's
-    /// epoch; `None` leaves it unchanged.
+    /// Applies changed partitions of the whole cluster. (Requests for partitions that are not
+    /// replicated here are answered with NOT_LEADER_OR_FOLLOWER.) `removed`: the logs of deleted
+    /// partitions. `broker_epoch`: this broker's epoch; `None` leaves it unchanged.
     pub fn apply(
         &mut self,
         turn: &mut Turn<'_>,
@@ -222,8 +223,9 @@ impl ReplicaManager {
         }
     }
 
-    /// Deletes the logs in storage that belong to no partition: their topics were deleted while this broker was down.
-    /// Call it once, when the metadata log has been replayed up to this broker's registration.
+    /// Deletes the logs in storage that belong to no partition: their topics were deleted while
+    /// this broker was down. Call it once, when the metadata log has been replayed up to this
+    /// broker's registration.
     pub fn remove_strays(&mut self, turn: &mut Turn<'_>) {
         self.has_lost_storage = false;
         for log in self.stored.strays() {
@@ -238,8 +240,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Sets the live brokers: registered, unfenced and not shutting down. They may join ISRs, and clients get their
-    /// addresses.
+    /// Sets the live brokers: registered, unfenced and not shutting down. They may join ISRs, and
+    /// clients get their addresses.
     pub fn set_live_brokers(&mut self, turn: &mut Turn<'_>, brokers: Vec<LiveBroker>) {
         self.replicas.directory.set_live(brokers);
         self.followers.retry_now();
@@ -250,8 +252,8 @@ impl ReplicaManager {
         self.finish(turn);
     }
 
-    /// Until `resume` this broker appends nothing as leader, serves no consumer and acknowledges nothing. It was
-    /// frozen, and other brokers may have become leaders.
+    /// Until `resume` this broker appends nothing as leader, serves no consumer and acknowledges
+    /// nothing. It was frozen, and other brokers may have become leaders.
     pub fn suspend(&mut self) {
         self.replicas.suspended = !mutated(Mutation::PausedLeaderActs);
     }
@@ -261,7 +263,8 @@ impl ReplicaManager {
         self.replicas.suspended
     }
 
-    /// Ends `suspend`: the replayed metadata is current, so this broker may lead, serve and acknowledge.
+    /// Ends `suspend`: the replayed metadata is current, so this broker may lead, serve and
+    /// acknowledge.
     pub fn resume(&mut self, turn: &mut Turn<'_>) {
         self.replicas.suspended = false;
         self.replicas.touched.extend(self.produces.logs());
@@ -269,7 +272,8 @@ impl ReplicaManager {
         self.finish(turn);
     }
 
-    /// Counts the followers whose fetch waits as heard `now`, and lets these fetches wait until `at`.
+    /// Counts the followers whose fetch waits as heard `now`, and lets these fetches wait until
+    /// `at`.
     pub fn renew_followers(&mut self, now: Instant, at: Instant) {
         self.fetches.renew_followers(&mut self.replicas, now, at);
     }
@@ -307,7 +311,8 @@ impl ReplicaManager {
         self.take_results(turn);
     }
 
-    /// Takes the results of one transaction. Followers then report all their partitions in one fetch.
+    /// Takes the results of one transaction. Followers then report all their partitions in one
+    /// fetch.
     pub fn handle_ios(&mut self, turn: &mut Turn<'_>, results: Vec<(IoId, IoResult)>) {
         self.tails.completed = results.len();
         for (io, result) in results {
@@ -429,7 +434,8 @@ impl ReplicaManager {
 
     // --- requests ---
 
-    /// Serves a Produce. `verified`: the transaction coordinator's answers for the partitions of `to_verify`.
+    /// Serves a Produce. `verified`: the transaction coordinator's answers for the partitions of
+    /// `to_verify`.
     pub fn produce(&mut self, mut call: Call<'_>, request: ProduceRequest, verified: &Verified) {
         let intake = Intake::new(&self.replicas, &call, request, verified.clone());
         if let Some(intake) = self.pacing.admit(&self.replicas, &call.turn, intake) {
@@ -444,7 +450,8 @@ impl ReplicaManager {
         transactions::to_verify(&self.replicas, intake::by_id(version), request)
     }
 
-    /// The partition, if the transaction coordinator must verify it before the producer's records are appended.
+    /// The partition, if the transaction coordinator must verify it before the producer's records
+    /// are appended.
     pub fn unverified(
         &self,
         tp: &TopicPartition,
@@ -453,8 +460,8 @@ impl ReplicaManager {
         transactions::unverified(self.replicas.named(tp)?, producer)
     }
 
-    /// Checks that a coordinator may write records of a transaction to a partition led here. `verified`: the end of the
-    /// log when the partition was verified.
+    /// Checks that a coordinator may write records of a transaction to a partition led here.
+    /// `verified`: the end of the log when the partition was verified.
     pub fn check_transaction(
         &self,
         tp: &TopicPartition,
@@ -489,9 +496,9 @@ impl ReplicaManager {
         self.finish(turn);
     }
 
-    /// Appends a coordinator's records as leader. Returns the end offset (exclusive): the records are committed when
-    /// the high watermark reaches it in the same leader epoch. With `acks_all`, the append is refused below
-    /// `min.insync.replicas`.
+    /// Appends a coordinator's records as leader. Returns the end offset (exclusive): the records
+    /// are committed when the high watermark reaches it in the same leader epoch. With `acks_all`,
+    /// the append is refused below `min.insync.replicas`.
     pub fn append_as_leader(
         &mut self,
         turn: &mut Turn<'_>,
@@ -504,8 +511,8 @@ impl ReplicaManager {
         end
     }
 
-    /// As `append_as_leader`, but followers get the records only with `end_appends`: all appends until then in one
-    /// response, and so in one write.
+    /// As `append_as_leader`, but followers get the records only with `end_appends`: all appends
+    /// until then in one response, and so in one write.
     pub fn append_one_of_several(
         &mut self,
         turn: &mut Turn<'_>,
@@ -521,8 +528,8 @@ impl ReplicaManager {
         self.finish(turn);
     }
 
-    /// Reads a partition that this broker leads, for a coordinator. Reads up to the log end, so uncommitted records are
-    /// included. Returns at least one batch if there is one.
+    /// Reads a partition that this broker leads, for a coordinator. Reads up to the log end, so
+    /// uncommitted records are included. Returns at least one batch if there is one.
     pub fn read_local(
         &mut self,
         turn: &mut Turn<'_>,
@@ -536,7 +543,8 @@ impl ReplicaManager {
 
     // --- questions of the broker ---
 
-    /// The coordinators' reads that storage has completed since the last call. Repeat a read after KAFKA_STORAGE_ERROR.
+    /// The coordinators' reads that storage has completed since the last call. Repeat a read after
+    /// KAFKA_STORAGE_ERROR.
     pub fn take_local_reads(&mut self) -> Vec<(LocalReadId, Result<Bytes, ErrorCode>)> {
         self.local_reads.take()
     }
@@ -551,7 +559,8 @@ impl ReplicaManager {
             .collect()
     }
 
-    /// The partitions that are new or removed, or for which `led` gives another result than at the last call.
+    /// The partitions that are new or removed, or for which `led` gives another result than at the
+    /// last call.
     pub fn take_changed_logs(&mut self) -> impl Iterator<Item = LogId> {
         let Replicas {
             touched,
@@ -571,12 +580,14 @@ impl ReplicaManager {
         std::mem::take(&mut self.replicas.role_changes)
     }
 
-    /// The transactions' markers appended to internal topics' partitions since the last call, in order.
+    /// The transactions' markers appended to internal topics' partitions since the last call, in
+    /// order.
     pub fn take_markers(&mut self) -> Vec<MarkerWritten> {
         std::mem::take(&mut self.replicas.markers_written)
     }
 
-    /// True once after a leader found damage or got stuck: other brokers must take over this broker's leaderships.
+    /// True once after a leader found damage or got stuck: other brokers must take over this
+    /// broker's leaderships.
     pub fn take_steps_aside(&mut self) -> bool {
         std::mem::take(&mut self.replicas.steps_aside)
     }
@@ -591,7 +602,8 @@ impl ReplicaManager {
         self.replicas.named(tp).map(ReplicaStatus::of)
     }
 
-    /// The leader epoch, the log start offset and the high watermark of a partition that this broker leads.
+    /// The leader epoch, the log start offset and the high watermark of a partition that this
+    /// broker leads.
     pub fn led(&self, log: LogId) -> Option<(LeaderEpoch, Offset, Offset)> {
         self.replicas.partitions.get(&log)?.led()
     }
@@ -601,13 +613,15 @@ impl ReplicaManager {
         self.replicas.named(tp).map(|partition| &partition.log)
     }
 
-    /// A cheap summary of each replica on this broker. It differs from the previous one if the replica has changed.
+    /// A cheap summary of each replica on this broker. It differs from the previous one if the
+    /// replica has changed.
     pub fn glances(&self) -> impl Iterator<Item = (LogId, &TopicPartition, Glance)> {
         let partitions = self.replicas.partitions.values();
         partitions.map(|partition| (partition.id, &partition.tp, Glance::at(partition)))
     }
 
-    /// A partition that a fetch session skips although it has changed. That would be a bug, for which the simulator looks.
+    /// A partition that a fetch session skips although it has changed. That would be a bug, for
+    /// which the simulator looks.
     pub fn overlooked_by_a_session(&self) -> Option<LogId> {
         self.fetches.sessions.overlooked(&self.replicas)
     }
@@ -632,7 +646,8 @@ impl ReplicaManager {
         self.checkpoint.plan(&mut self.replicas, turn);
     }
 
-    /// Raises high watermarks, and wakes the requests that wait for the partitions changed in this turn.
+    /// Raises high watermarks, and wakes the requests that wait for the partitions changed in this
+    /// turn.
     fn settle(&mut self, turn: &mut Turn<'_>) {
         // The requests that wake up may touch more partitions. Those wait for the next round.
         while !self.replicas.touched.is_empty() {
@@ -681,10 +696,12 @@ impl ReplicaManager {
     }
 }
 
-/// The coordinator lets a producer write in a new epoch only after all its markers were committed. If a transaction of an
-/// older epoch is still open then, it is *stale*: its marker is lost, and the next commit would apply to its records.
+/// The coordinator lets a producer write in a new epoch only after all its markers were committed.
+/// If a transaction of an older epoch is still open then, it is *stale*: its marker is lost, and
+/// the next commit would apply to its records.
 pub trait StaleTransactions {
-    /// Call it when the coordinator has verified a write. True if there was a stale transaction, so the write must be repeated.
+    /// Call it when the coordinator has verified a write. True if there was a stale transaction, so
+    /// the write must be repeated.
     fn abort_stale(&mut self, turn: &mut Turn<'_>, next: &Unverified) -> bool;
 }
 
@@ -696,13 +713,15 @@ impl StaleTransactions for ReplicaManager {
     }
 }
 
-/// For the host's `reset` and `advanceTime`. It is a trait so that the released `ReplicaManager` gets no new methods.
+/// For the host's `reset` and `advanceTime`. It is a trait so that the released `ReplicaManager`
+/// gets no new methods.
 pub trait Trimming {
     /// `None` unless this broker leads the log.
     fn led_log(&self, log: LogId) -> Option<LedLog>;
     /// Removes from `trims` those that are done. Call it with the others after each turn.
     fn trim(&mut self, turn: &mut Turn<'_>, trims: &mut Vec<Trim>);
-    /// Where a consumer reads that asks for `offset`. That is further on if a reset has deleted the records there.
+    /// Where a consumer reads that asks for `offset`. That is further on if a reset has deleted the
+    /// records there.
     fn read_offset(&self, log: LogId, offset: Offset) -> Offset;
 }
 
@@ -715,7 +734,8 @@ impl Trimming for ReplicaManager {
         let followers = trimming::apply(&mut self.replicas, turn, trims);
         self.settle(turn);
 
-        // A follower needs the high watermark to do the same, and would hear of it only when its fetch times out.
+        // A follower needs the high watermark to do the same, and would hear of it only when its
+        // fetch times out.
         for follower in followers {
             self.fetches.release(&mut self.replicas, turn, follower);
         }

@@ -1,4 +1,5 @@
-//! Holds requests that wait for partitions, until they can be answered or their deadline has passed. Kafka's name for it.
+//! Holds requests that wait for partitions, until they can be answered or their deadline has
+//! passed. Kafka's name for it.
 
 use tabmq_base::sorted::{SortedMap, sort_short};
 use tabmq_base::time::{Instant, Timers};
@@ -111,7 +112,8 @@ impl<T> Purgatory<T> {
         waits
     }
 
-    /// Removes and returns the operation with the earliest deadline, if that has passed. Call it until it returns `None`.
+    /// Removes and returns the operation with the earliest deadline, if that has passed. Call it
+    /// until it returns `None`.
     pub(super) fn pop_due(&mut self, now: Instant) -> Option<T> {
         let id = self.deadlines.pop_due(now)?;
         self.remove(id)

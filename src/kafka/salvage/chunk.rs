@@ -1,4 +1,5 @@
-//! Finds the chunks in a part of a data file, and the undamaged batches in a chunk. Both searches go on after damage.
+//! Finds the chunks in a part of a data file, and the undamaged batches in a chunk. Both searches
+//! go on after damage.
 
 use std::ops::Range;
 
@@ -17,7 +18,8 @@ pub const HEAD_BYTES: usize = 16;
 const SEAL_MARK: &[u8] = b"SEAL";
 /// The size of each transaction marker.
 const MARKER_BYTES: usize = 78;
-/// Checksums that fail may cover a chunk this many times. A value that is full of batch headers would take quadratic time.
+/// Checksums that fail may cover a chunk this many times. A value that is full of batch headers
+/// would take quadratic time.
 const RECHECKS_MAX: usize = 16;
 
 /// A batch whose checksum is right.
@@ -27,7 +29,8 @@ pub struct Batch {
     pub bytes: Bytes,
     /// True if a seal confirms the base offset and the leader epoch, which the checksum leaves out.
     pub is_sealed: bool,
-    /// The end of the batch directly before it in its chunk, or else its own base. Compaction has removed the offsets between.
+    /// The end of the batch directly before it in its chunk, or else its own base. Compaction has
+    /// removed the offsets between.
     pub follows: Offset,
 }
 
@@ -42,7 +45,8 @@ pub struct Contents {
 }
 
 impl Contents {
-    /// Adds a chunk, or several whose borders are lost. No batch is below its base. `must_be_sealed`: see `stored_batches`.
+    /// Adds a chunk, or several whose borders are lost. No batch is below its base.
+    /// `must_be_sealed`: see `stored_batches`.
     pub fn add(&mut self, chunk: &Chunk, must_be_sealed: bool) {
         let Chunk { base, bytes } = chunk;
         let is_intact =
@@ -61,7 +65,8 @@ impl Contents {
                 continue;
             };
             let offsets = header.base_offset..header.next_offset();
-            // A damaged offset can make a head equal to another one of its chunk, so the order of the sums counts.
+            // A damaged offset can make a head equal to another one of its chunk, so the order of
+            // the sums counts.
             let sum = sum_of(&sums, &batch, at).filter(|sum| match previous_sum {
                 Some(previous) if at == read_to => sum.at == previous + 4,
                 _ => at > 0 || sum.is_first,
@@ -157,7 +162,8 @@ fn seals(bytes: &[u8]) -> (Vec<Sum>, usize) {
     (sums, end)
 }
 
-/// True if `rest`, which follows the batches, is their seal and hides no other batch. The seal may be damaged.
+/// True if `rest`, which follows the batches, is their seal and hides no other batch. The seal may
+/// be damaged.
 fn is_seal_of(batches: &[Batch], rest: &[u8]) -> bool {
     let (Some(first), Some(last)) = (batches.first(), batches.last()) else {
         return false;
@@ -177,8 +183,8 @@ pub fn head_of(bytes: &[u8]) -> Option<(Offset, usize)> {
     (is_plausible && head.get_u32() == crc32c(&bytes[..12])).then_some((base, size))
 }
 
-/// The chunks in a part of a data file, each with the range that it takes. Bytes without a head get the base of the
-/// chunk before them, or else `first`.
+/// The chunks in a part of a data file, each with the range that it takes. Bytes without a head get
+/// the base of the chunk before them, or else `first`.
 pub fn chunks_in(bytes: &Bytes, first: Offset) -> Vec<(Chunk, Range<usize>)> {
     let (mut found, mut at, mut base) = (Vec::new(), 0, first);
     while at < bytes.len() {

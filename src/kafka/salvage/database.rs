@@ -17,7 +17,8 @@ use crate::survey::{Place, Span, Standing, Survey};
 const NUMBERS_SKIPPED: i64 = 1000;
 /// Begins the key of a damaged entry that a broker has kept.
 const SET_ASIDE: &str = "set-aside/";
-/// In the list of an entry: the bytes from an append's log id to its first chunk, and those of each chunk.
+/// In the list of an entry: the bytes from an append's log id to its first chunk, and those of each
+/// chunk.
 const LISTED_LOG_BYTES: usize = 25;
 const LISTED_CHUNK_BYTES: usize = 12;
 
@@ -35,7 +36,8 @@ pub struct Row {
 }
 
 impl Survey {
-    /// Adds a broker's database. The rows of each store are in the order of their keys, and the turns come last.
+    /// Adds a broker's database. The rows of each store are in the order of their keys, and the
+    /// turns come last.
     pub async fn add_database(
         &mut self,
         host: &impl Host,
@@ -113,7 +115,8 @@ impl Survey {
         damaged.is_empty()
     }
 
-    /// Finds the chunks by their batches, and then looks each one up in what is left of the entry's list.
+    /// Finds the chunks by their batches, and then looks each one up in what is left of the entry's
+    /// list.
     fn add_damaged_entry(&mut self, broker: BrokerId, entry: &Bytes) {
         let mut contents = Contents::default();
         contents.add(

@@ -1,5 +1,5 @@
-//! Surveys a broker's folder: what is readable of its index, and the parts of data files that the index does not name.
-//! `storage/folder/` describes the formats.
+//! Surveys a broker's folder: what is readable of its index, and the parts of data files that the
+//! index does not name. `storage/folder/` describes the formats.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

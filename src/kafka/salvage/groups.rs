@@ -43,7 +43,8 @@ impl Coordinators {
             .extend(found.map(|found| (found.id, found.value)));
     }
 
-    /// After a gap in their log. A producer may have begun another transaction since its last readable commit.
+    /// After a gap in their log. A producer may have begun another transaction since its last
+    /// readable commit.
     pub fn forget_transactions(&mut self) {
         self.transactions.clear();
     }

@@ -1,7 +1,8 @@
 //! Reads all replicas of a log as one, in the order of the offsets.
 //!
-//! Where replicas differ, the latest leader epoch wins, and batches of earlier epochs behind its start are dropped, as a
-//! follower would truncate them (KIP-101). Offsets that no replica has are a gap, unless compaction has removed them.
+//! Where replicas differ, the latest leader epoch wins, and batches of earlier epochs behind its
+//! start are dropped, as a follower would truncate them (KIP-101). Offsets that no replica has are
+//! a gap, unless compaction has removed them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -15,7 +16,8 @@ use crate::host::{Host, Stopped};
 use crate::report::Gap;
 use crate::survey::{Log, Span, Standing};
 
-/// The base offset, and then the best copy first: the latest epoch, sealed, indexed, with the most records.
+/// The base offset, and then the best copy first: the latest epoch, sealed, indexed, with the most
+/// records.
 type Rank = (Offset, Reverse<(LeaderEpoch, bool)>, Standing, Reverse<i32>);
 
 /// See the file's head.
@@ -27,7 +29,8 @@ pub struct Merge<'a> {
     must_be_sealed: bool,
     /// The end by the base of each compacted segment of which a replica has all bytes.
     sparse: BTreeMap<BrokerId, BTreeMap<Offset, Offset>>,
-    /// The replica that is compacted furthest, and how far. The others may have values whose tombstones are gone.
+    /// The replica that is compacted furthest, and how far. The others may have values whose
+    /// tombstones are gone.
     cleanest: Option<(Offset, BrokerId)>,
     lost_records: BTreeMap<Offset, (Offset, LeaderEpoch)>,
     /// Retention has deleted the segments below this offset.
@@ -189,7 +192,8 @@ impl<'a> Merge<'a> {
         Ok(())
     }
 
-    /// Notes a compacted segment if the replica has all of it. Only its size tells: it lacks offsets either way.
+    /// Notes a compacted segment if the replica has all of it. Only its size tells: it lacks
+    /// offsets either way.
     async fn check_sparse(
         &mut self,
         host: &impl Host,

@@ -1,5 +1,5 @@
-//! The topics and configs in what is left of the metadata log. Unlike the controller's image, this takes a record whose
-//! earlier ones are lost.
+//! The topics and configs in what is left of the metadata log. Unlike the controller's image, this
+//! takes a record whose earlier ones are lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,7 +38,8 @@ struct Snapshot {
 }
 
 impl Metadata {
-    /// Replays the snapshots, and then the whole log. Records that a snapshot already has lead to the same state again.
+    /// Replays the snapshots, and then the whole log. Records that a snapshot already has lead to
+    /// the same state again.
     pub async fn read(host: &impl Host, survey: &Survey) -> Result<Metadata, Stopped> {
         let (mut metadata, none) = (Metadata::default(), Log::default());
         let log = survey.logs.get(&LogId::METADATA).unwrap_or(&none);

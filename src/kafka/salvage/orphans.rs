@@ -1,4 +1,5 @@
-//! Finds the logs of chunks that neither an index nor a label names, and recognizes internal logs by their records.
+//! Finds the logs of chunks that neither an index nor a label names, and recognizes internal logs
+//! by their records.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -89,8 +90,8 @@ struct Border {
 }
 
 impl Survey {
-    /// Gives each orphan to the log that has the same batches on another broker, or else to the only log that it
-    /// continues. Any other orphan begins a log with an invented id.
+    /// Gives each orphan to the log that has the same batches on another broker, or else to the
+    /// only log that it continues. Any other orphan begins a log with an invented id.
     pub(crate) async fn place_orphans(&mut self, host: &impl Host) -> Result<(), Stopped> {
         let mut orphans = std::mem::take(&mut self.orphans);
         if orphans.is_empty() {
@@ -148,7 +149,8 @@ impl Survey {
     ) -> Result<Option<LogId>, Stopped> {
         for (id, _) in border.beginning.iter().filter(|(_, crc)| *crc == first.crc) {
             let (known, own) = (&self.logs[id].spans, &spans[0]);
-            // Two partitions may begin with equal batches. Only the write-ahead log repeats a broker's chunks.
+            // Two partitions may begin with equal batches. Only the write-ahead log repeats a
+            // broker's chunks.
             let is_taken = !matches!(own.place, Place::Memory(_))
                 && known.iter().any(|span| {
                     span.broker == own.broker && (span.first..=span.last).contains(&own.first)

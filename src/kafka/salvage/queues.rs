@@ -95,7 +95,8 @@ impl Queues {
             .map(|id| (*id, format!("salvaged-{id}")))
     }
 
-    /// A batch that defines the lost queues and vhosts again. The queue server would delete their messages.
+    /// A batch that defines the lost queues and vhosts again. The queue server would delete their
+    /// messages.
     pub fn definitions(&self) -> Option<Bytes> {
         let (mut batch, mut vhosts) = (
             BatchBuilder::new(BatchOptions::default()),

@@ -1,4 +1,5 @@
-//! The result of a salvage. `www/sdk/files/manifest.js` describes the entries of topics, groups and positions.
+//! The result of a salvage. `www/sdk/files/manifest.js` describes the entries of topics, groups and
+//! positions.
 
 use std::collections::BTreeMap;
 

@@ -293,7 +293,8 @@ impl Salvage {
         if is_of_queues {
             let mut trial = merge.clone();
             while trial.next(host).await?.is_some() {}
-            // Old messages are written again before the log is trimmed. If the end is lost, their old copies must do.
+            // Old messages are written again before the log is trimmed. If the end is lost, their
+            // old copies must do.
             if trial.gaps.last().is_some_and(|gap| gap.to.is_none()) {
                 merge = merge.with_deleted(log);
             }
@@ -362,7 +363,8 @@ impl Salvage {
         }
     }
 
-    /// The topic of a reader's position, and its offset. Beyond the end, the reader would skip new records.
+    /// The topic of a reader's position, and its offset. Beyond the end, the reader would skip new
+    /// records.
     fn position(&self, log: LogId, offset: Offset) -> Option<(String, Offset)> {
         let (name, end) = (
             self.metadata.names.get(&log.topic_id)?,

@@ -148,7 +148,8 @@ impl Span {
         Ok(match &self.place {
             Place::File(blob, range) => {
                 let mut bytes = Vec::from(host.read(*blob, range.clone()).await?);
-                // The chunk in which a short file ends keeps its size, which tells if it had more batches.
+                // The chunk in which a short file ends keeps its size, which tells if it had more
+                // batches.
                 bytes.resize(range.len(), 0);
                 chunks_in(&bytes.into(), self.first)
                     .into_iter()

@@ -1,4 +1,5 @@
-//! Damaged and diverged replicas of one log. `tests/package/files/salvage*.test.mjs` damage whole clusters.
+//! Damaged and diverged replicas of one log. `tests/package/files/salvage*.test.mjs` damage whole
+//! clusters.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -48,7 +49,8 @@ fn batch(offset: i64, epoch: i32, value: impl AsRef<[u8]>) -> Vec<u8> {
     placed(&builder.build(), offset, epoch)
 }
 
-/// A batch for each letter, from offset 0. A capital is in a transaction, which `+` commits and `-` aborts.
+/// A batch for each letter, from offset 0. A capital is in a transaction, which `+` commits and `-`
+/// aborts.
 fn batches(letters: &str) -> Vec<Vec<u8>> {
     let each = |(offset, letter): (i64, u8)| {
         let marker = TxnMarker {

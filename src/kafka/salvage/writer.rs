@@ -37,7 +37,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Adds a batch, behind the others even if its offset is lower. That of a transaction becomes an ordinary one.
+    /// Adds a batch, behind the others even if its offset is lower. That of a transaction becomes
+    /// an ordinary one.
     pub async fn push(
         &mut self,
         host: &impl Host,
@@ -50,7 +51,8 @@ impl<'a> Writer<'a> {
         } else if self.file.len() >= FILE_BYTES || base.0 - self.base.0 > DISTANCE_MAX {
             self.write_log(host).await?;
             self.file.clear();
-            // A restore takes a gap between two files for a missing file, so each gap is within one.
+            // A restore takes a gap between two files for a missing file, so each gap is within
+            // one.
             self.base = self.entry.end;
             base = base.min(self.base.plus(DISTANCE_MAX));
         }

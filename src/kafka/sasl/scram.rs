@@ -1,6 +1,7 @@
 //! The computations of SCRAM (RFC 5802, section 3) that clients and servers share.
 //!
-//! The *auth message* is `client-first-message-bare,server-first-message,client-final-message-without-proof`.
+//! The *auth message* is
+//! `client-first-message-bare,server-first-message,client-final-message-without-proof`.
 
 use base64::Engine;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};

@@ -4,7 +4,8 @@ use std::fmt;
 
 use subtle::ConstantTimeEq;
 
-/// A password or a key. `Debug` hides it, and `==` takes the same time wherever two secrets of one length differ.
+/// A password or a key. `Debug` hides it, and `==` takes the same time wherever two secrets of one
+/// length differ.
 #[derive(Clone, Default)]
 pub struct Secret(Vec<u8>);
 

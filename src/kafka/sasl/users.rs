@@ -1,5 +1,5 @@
-//! A broker's users. They have two sources: the passwords that its host configures, and the changes of SCRAM credentials
-//! that the cluster has stored. A stored change takes precedence.
+//! A broker's users. They have two sources: the passwords that its host configures, and the changes
+//! of SCRAM credentials that the cluster has stored. A stored change takes precedence.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 
@@ -47,8 +47,8 @@ struct User {
 }
 
 impl ConfiguredUsers {
-    /// `salt_key` must be cryptographically random. Brokers with the same key name the same salts, so that a client needs
-    /// to derive its keys only once.
+    /// `salt_key` must be cryptographically random. Brokers with the same key name the same salts,
+    /// so that a client needs to derive its keys only once.
     pub fn new(passwords: impl IntoIterator<Item = (String, Secret)>, salt_key: Secret) -> Self {
         let mut users = Self {
             users: SortedMap::new(),

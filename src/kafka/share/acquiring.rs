@@ -1,8 +1,8 @@
-//! Finds the records for a member's fetch. They come from the caches of the group's partitions. If those lack records that
-//! the logs have, the fetch waits until they are read.
+//! Finds the records for a member's fetch. They come from the caches of the group's partitions. If
+//! those lack records that the logs have, the fetch waits until they are read.
 //!
-//! A read is about as large as the fetch that needs it. When a member has got records, those for its next fetches are read
-//! while it works and while its acknowledgements are written.
+//! A read is about as large as the fetch that needs it. When a member has got records, those for
+//! its next fetches are read while it works and while its acknowledgements are written.
 //!
 //! | all caches have | then |
 //! |---|---|
@@ -40,7 +40,8 @@ struct Offer {
 }
 
 impl Shares {
-    /// Acquires records for a fetch, or has them read first. True if a partition's records have changed.
+    /// Acquires records for a fetch, or has them read first. True if a partition's records have
+    /// changed.
     pub(super) fn acquire_for(
         &mut self,
         cx: &mut Context<'_>,
@@ -84,7 +85,8 @@ impl Shares {
             }
             bytes += stretch.bytes;
             is_full = stretch.is_full || bytes >= fetch.bytes_max;
-            // What follows a record that comes again is mostly with other members, and not worth a read.
+            // What follows a record that comes again is mostly with other members, and not worth a
+            // read.
             let lacks =
                 stretch.lacking > 0 && (stretch.bytes == 0 || stretch.next >= records.end());
             let is_short = (lacks || bytes < fetch.bytes_min) && stretch.next < *end && !is_full;
@@ -115,7 +117,8 @@ impl Shares {
         self.acquire_offers(cx, &Rc::from(session.1.as_str()), fetch, offers) || has_skipped
     }
 
-    /// The partitions that may have records for a fetch, each with its high watermark, in the order in which they are used.
+    /// The partitions that may have records for a fetch, each with its high watermark, in the order
+    /// in which they are used.
     fn unread_partitions(
         &mut self,
         cx: &mut Context<'_>,
@@ -262,7 +265,8 @@ impl Shares {
         has_changed
     }
 
-    /// Begins to read about `bytes` of a partition into its cache. False if there is nothing to read, or not now.
+    /// Begins to read about `bytes` of a partition into its cache. False if there is nothing to
+    /// read, or not now.
     fn read_shared(
         &mut self,
         cx: &mut Context<'_>,

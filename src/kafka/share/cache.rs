@@ -1,5 +1,6 @@
-//! The batches of a partition that were read for a share group. Members take a few records at a time and give some back,
-//! while storage gives whole chunks. So a batch stays here until the group has finished it, and is read only once.
+//! The batches of a partition that were read for a share group. Members take a few records at a
+//! time and give some back, while storage gives whole chunks. So a batch stays here until the group
+//! has finished it, and is read only once.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -10,8 +11,8 @@ use tabmq_protocol::Aborted;
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::messages::fetch_response::AbortedTransaction;
 
-/// A batch for members, and the offsets before it that have nothing for them: markers, aborted records and the gaps of
-/// compaction.
+/// A batch for members, and the offsets before it that have nothing for them: markers, aborted
+/// records and the gaps of compaction.
 #[derive(Debug, Clone)]
 pub(super) struct Span {
     /// The first offset of the span.

@@ -18,9 +18,11 @@ pub struct Context<'a> {
     pub config: &'a BrokerConfig,
     /// The metadata that this broker has replayed.
     pub image: &'a MetadataImage,
-    /// True once the image has this broker's registration. Before, it may lack features that the cluster has.
+    /// True once the image has this broker's registration. Before, it may lack features that the
+    /// cluster has.
     pub caught_up: bool,
-    /// For the epochs and the ends of the partitions that this broker leads. Records are read with Fetch.
+    /// For the epochs and the ends of the partitions that this broker leads. Records are read with
+    /// Fetch.
     pub replicas: &'a ReplicaManager,
     /// The requests about a group's offsets check and change the group, too.
     pub groups: &'a mut GroupCoordinator,
@@ -84,7 +86,8 @@ impl Context<'_> {
         });
     }
 
-    /// The leader of the partition of a coordinators' topic that has `key`. If the topic is missing, it is created.
+    /// The leader of the partition of a coordinators' topic that has `key`. If the topic is
+    /// missing, it is created.
     pub(super) fn coordinator(&mut self, internal: &InternalTopic, key: &str) -> Option<BrokerId> {
         let Some((_, topic)) = self.image.topic_named(&TopicName::from(internal.name)) else {
             self.create_topic(internal.name, internal.creation(self.config));

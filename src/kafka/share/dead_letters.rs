@@ -1,11 +1,13 @@
-//! Dead letters (KIP-1191): the records that a share group gives up, because a member rejected them or because they were
-//! delivered too often. If the group has a topic for them, this broker writes a record there for each. Only then is the group
-//! done with the original.
+//! Dead letters (KIP-1191): the records that a share group gives up, because a member rejected them
+//! or because they were delivered too often. If the group has a topic for them, this broker writes
+//! a record there for each. Only then is the group done with the original.
 //!
-//! A dead letter is in the partition with the original's number, modulo the topic's number of partitions. Its headers say where
-//! the original is and why it is dead. Key and value are those of the original if the group copies them, otherwise null.
+//! A dead letter is in the partition with the original's number, modulo the topic's number of
+//! partitions. Its headers say where the original is and why it is dead. Key and value are those of
+//! the original if the group copies them, otherwise null.
 //!
-//! As in Kafka, a group does not wait forever: if its dead letters can't be written, they are lost, and the group goes on.
+//! As in Kafka, a group does not wait forever: if its dead letters can't be written, they are lost,
+//! and the group goes on.
 
 use bytes::Bytes;
 
@@ -31,7 +33,8 @@ use super::questions::{Question, fetch_body};
 use super::{Context, RETRY, Shares};
 
 const ENABLED: &str = "errors.deadletterqueue.group.enable";
-/// Dead letters that could not be written for this long are lost. Kafka tries five times, which takes at least 15 s.
+/// Dead letters that could not be written for this long are lost. Kafka tries five times, which
+/// takes at least 15 s.
 const RETRY_MAX: Duration = Duration::from_secs(30);
 /// Size of one read of originals.
 const READ_BYTES: usize = 1024 * 1024;
@@ -123,7 +126,8 @@ impl Shares {
             && first.first < log_start.0
             && let Some(shared) = self.partitions.get_mut(key)
         {
-            // The first record was deleted during the read. The next read begins with one that exists.
+            // The first record was deleted during the read. The next read begins with one that
+            // exists.
             shared.burial.is_busy = false;
             return;
         }
@@ -174,7 +178,8 @@ impl Shares {
                 );
             }
         }
-        // The next read has the others. Without any records, the dead letters have headers only, as in Kafka.
+        // The next read has the others. Without any records, the dead letters have headers only, as
+        // in Kafka.
         if let Some(end) = end {
             dead.retain_mut(|dead| {
                 dead.last = dead.last.min(end);

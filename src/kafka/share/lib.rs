@@ -1,11 +1,13 @@
-//! Share groups (KIP-932) at the leaders of their partitions: ShareFetch and ShareAcknowledge 1-2. The members of a share
-//! group take single records of a partition, acknowledge them, and get those again that others did not finish.
+//! Share groups (KIP-932) at the leaders of their partitions: ShareFetch and ShareAcknowledge 1-2.
+//! The members of a share group take single records of a partition, acknowledge them, and get those
+//! again that others did not finish.
 //!
-//! `Shares` has all their state. The broker passes requests, responses and time to it, each with a `Context`.
+//! `Shares` has all their state. The broker passes requests, responses and time to it, each with a
+//! `Context`.
 //!
-//! This part of the broker is a client of the others, and asks them in Kafka's own requests: the replicas for records (Fetch)
-//! and for where a new group begins (ListOffsets), and the share coordinator for the group's state. Some of these requests
-//! go to this broker itself.
+//! This part of the broker is a client of the others, and asks them in Kafka's own requests: the
+//! replicas for records (Fetch) and for where a new group begins (ListOffsets), and the share
+//! coordinator for the group's state. Some of these requests go to this broker itself.
 //!
 //! | file | contents |
 //! |---|---|
@@ -143,8 +145,8 @@ struct Fetch {
     exactly: bool,
     /// Partitions of its session from which it takes no records.
     skipped: SortedSet<LogId>,
-    /// While it waits for reads: the partitions with records, and their high watermarks when it began to wait. It does not
-    /// wait for later records.
+    /// While it waits for reads: the partitions with records, and their high watermarks when it
+    /// began to wait. It does not wait for later records.
     reading: Vec<(ShareKey, i64)>,
     found: Vec<Found>,
 }
@@ -174,7 +176,8 @@ impl Shares {
         }
     }
 
-    /// A replica's leader epoch, role, log start offset or high watermark has changed. Call it before `tick`.
+    /// A replica's leader epoch, role, log start offset or high watermark has changed. Call it
+    /// before `tick`.
     pub fn log_changed(&mut self, log: LogId) {
         self.schedule.mark_log(log);
     }
@@ -246,7 +249,8 @@ impl Shares {
         }
     }
 
-    /// Has a partition and the requests that wait for it visited. Each change of a partition outside `tend` needs this.
+    /// Has a partition and the requests that wait for it visited. Each change of a partition
+    /// outside `tend` needs this.
     fn touch(&mut self, key: &ShareKey) {
         // Only once, because each of many requests may change the partition in one pass.
         if self.schedule.mark(Task::Partition(key.clone())) {
@@ -254,7 +258,8 @@ impl Shares {
         }
     }
 
-    /// Makes a partition a candidate of its sessions, and has the requests that wait for it visited.
+    /// Makes a partition a candidate of its sessions, and has the requests that wait for it
+    /// visited.
     fn wake(&mut self, key: &ShareKey) {
         let mut tokens = self.schedule.watchers(key).to_vec();
         for member in self.schedule.sessions(key) {
@@ -305,8 +310,8 @@ impl Shares {
         );
     }
 
-    /// Does what is due for the share groups, and answers the requests that can be answered. Call it after every
-    /// input.
+    /// Does what is due for the share groups, and answers the requests that can be answered. Call
+    /// it after every input.
     pub fn tick(&mut self, cx: &mut Context<'_>) {
         let now = cx.turn.now;
         self.next_deadline = None;
@@ -325,7 +330,8 @@ impl Shares {
         };
     }
 
-    /// Visits the partitions and the requests that are due. True if a request has changed a partition's records.
+    /// Visits the partitions and the requests that are due. True if a request has changed a
+    /// partition's records.
     fn pass(&mut self, cx: &mut Context<'_>) -> bool {
         self.schedule.expire(cx.turn.now);
         let (mut last, mut has_changed) = (None, false);
@@ -346,7 +352,8 @@ impl Shares {
         has_changed
     }
 
-    /// Takes back records that members have held for too long, and writes what has changed. Returns when to call it again.
+    /// Takes back records that members have held for too long, and writes what has changed. Returns
+    /// when to call it again.
     fn tend(&mut self, cx: &mut Context<'_>, key: &ShareKey) -> Option<Instant> {
         let now = cx.turn.now;
         let led = cx.replicas.led(key.log);
@@ -355,7 +362,8 @@ impl Shares {
             self.forget(key);
             return None;
         };
-        // First, because the originals of dead letters can't be read from below the log start offset.
+        // First, because the originals of dead letters can't be read from below the log start
+        // offset.
         if let Some(records) = &mut shared.records {
             records.log_begins(log_start.0);
         }
@@ -405,7 +413,8 @@ impl Shares {
         earliest(deadline, retry)
     }
 
-    /// Answers a member's request, or has records read for it. True if a partition's records have changed.
+    /// Answers a member's request, or has records read for it. True if a partition's records have
+    /// changed.
     fn proceed(&mut self, cx: &mut Context<'_>, token: ReplyToken) -> bool {
         let Some(waiting) = self
             .waiting

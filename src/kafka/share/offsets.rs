@@ -1,6 +1,7 @@
-//! Client requests about how far share groups are: DescribeShareGroupOffsets 0-1, AlterShareGroupOffsets 0 and
-//! DeleteShareGroupOffsets 0, and DeleteGroups for share groups. A group's coordinator serves them. The share coordinators
-//! have the offsets, so it asks them first, and answers the client afterwards:
+//! Client requests about how far share groups are: DescribeShareGroupOffsets 0-1,
+//! AlterShareGroupOffsets 0 and DeleteShareGroupOffsets 0, and DeleteGroups for share groups. A
+//! group's coordinator serves them. The share coordinators have the offsets, so it asks them first,
+//! and answers the client afterwards:
 //!
 //! | request | first | then |
 //! |---|---|---|
@@ -9,7 +10,8 @@
 //! | Alter… | write the new offsets | raise the group's epoch; this creates the group if it is new |
 //! | Delete… | read where the group is | delete those states |
 //!
-//! The share coordinators may have a state for any partition, so requests without partitions are about all.
+//! The share coordinators may have a state for any partition, so requests without partitions are
+//! about all.
 
 use tabmq_base::config::SHARES_TOPIC;
 use tabmq_base::sorted::SortedMap;
@@ -57,8 +59,8 @@ pub(super) struct Job {
     retries: u32,
 }
 
-/// How often new offsets are written again. The first such request of a cluster creates the share coordinators' topic, and
-/// Kafka lets the request wait for it (`PersisterStateManager`).
+/// How often new offsets are written again. The first such request of a cluster creates the share
+/// coordinators' topic, and Kafka lets the request wait for it (`PersisterStateManager`).
 const RETRIES_MAX: u32 = 20;
 
 /// Where a group is in a partition.
@@ -195,7 +197,8 @@ impl Shares {
         self.begin_job(cx, asked, request.into(), Verb::Read, keys);
     }
 
-    /// Serves DeleteGroups: deletes the states of the share groups that it names, and then passes it to the group coordinator.
+    /// Serves DeleteGroups: deletes the states of the share groups that it names, and then passes
+    /// it to the group coordinator.
     pub fn delete_groups(
         &mut self,
         cx: &mut Context<'_>,
@@ -267,7 +270,8 @@ impl Shares {
         self.go_on(cx, token);
     }
 
-    /// Asks the share coordinators, each for all its states at once. With each key goes the offset to write.
+    /// Asks the share coordinators, each for all its states at once. With each key goes the offset
+    /// to write.
     fn ask_coordinators(
         &mut self,
         cx: &mut Context<'_>,
@@ -647,7 +651,8 @@ impl Context<'_> {
         answer.with_topics(topics)
     }
 
-    /// As in Kafka, any broker describes offsets of named partitions. All offsets are described only by the coordinator.
+    /// As in Kafka, any broker describes offsets of named partitions. All offsets are described
+    /// only by the coordinator.
     fn describe_error(&self, group: &DescribeShareGroupOffsetsRequestGroup) -> Option<ErrorCode> {
         match self.lacks_share_groups() {
             true => Some(ErrorCode::UnsupportedVersion),

@@ -49,7 +49,8 @@ pub(super) enum Question {
     Ends(ReplyToken, Vec<LogId>),
 }
 
-/// A ListOffsets for partitions, each with the timestamp to look for. Each has a topic of its own in the request.
+/// A ListOffsets for partitions, each with the timestamp to look for. Each has a topic of its own
+/// in the request.
 pub(super) fn list_offsets<'a>(
     partitions: impl Iterator<Item = (&'a TopicName, PartitionIndex, i64)>,
 ) -> ListOffsetsRequest {
@@ -149,7 +150,8 @@ impl Shares {
         self.ask(cx, coordinator, body, Question::State(key.clone(), epoch));
     }
 
-    /// Asks the group coordinator about a partition without a state. It has a start offset for one that was added.
+    /// Asks the group coordinator about a partition without a state. It has a start offset for one
+    /// that was added.
     fn ask_added(&mut self, cx: &mut Context<'_>, key: &ShareKey) {
         let Some(shared) = self.partitions.get(key) else {
             return;

@@ -1,7 +1,9 @@
-//! ShareFetch and ShareAcknowledge: checks and responses. Both may acknowledge records. A ShareFetch is answered when it has
-//! records for the member or when its time is over, and not before its acknowledgements are written.
+//! ShareFetch and ShareAcknowledge: checks and responses. Both may acknowledge records. A
+//! ShareFetch is answered when it has records for the member or when its time is over, and not
+//! before its acknowledgements are written.
 //!
-//! - 2: members may hold records for longer (KIP-1222), and may ask for an exact number of records (KIP-1206).
+//! - 2: members may hold records for longer (KIP-1222), and may ask for an exact number of records
+//!   (KIP-1206).
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::{SortedMap, SortedSet};

@@ -1,5 +1,5 @@
-//! Which share partitions and which waiting requests to visit. A turn visits those that have changed, those whose log has
-//! changed and those whose timer is due. The others cost nothing.
+//! Which share partitions and which waiting requests to visit. A turn visits those that have
+//! changed, those whose log has changed and those whose timer is due. The others cost nothing.
 
 use std::rc::Rc;
 
@@ -9,7 +9,8 @@ use tabmq_base::types::LogId;
 use tabmq_coordinator::ShareKey;
 use tabmq_effects::ReplyToken;
 
-/// What to visit. In the order of a pass: requests see their partitions up to date, and the oldest request gets records first.
+/// What to visit. In the order of a pass: requests see their partitions up to date, and the oldest
+/// request gets records first.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Task {
     Partition(ShareKey),
@@ -33,7 +34,8 @@ struct Interest {
 /// See the file's head.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Schedule {
-    /// By partition and group. One request may name very many partitions, so they share the group's name.
+    /// By partition and group. One request may name very many partitions, so they share the group's
+    /// name.
     interests: SortedMap<LogId, SortedMap<Rc<str>, Interest>>,
     /// The name that the next interest of the same group shares.
     last_group: Rc<str>,
@@ -42,7 +44,8 @@ pub(super) struct Schedule {
 }
 
 impl Schedule {
-    /// Has a task visited: in this pass if the pass is still before it, otherwise in the next. False if it was marked.
+    /// Has a task visited: in this pass if the pass is still before it, otherwise in the next.
+    /// False if it was marked.
     pub(super) fn mark(&mut self, task: Task) -> bool {
         self.due.insert(task, ()).is_none()
     }

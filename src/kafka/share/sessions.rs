@@ -1,8 +1,8 @@
-//! Share sessions (KIP-932): the partitions that a member of a share group fetches from this broker, so that its requests have
-//! only the changes. A session ends with its member's connection.
+//! Share sessions (KIP-932): the partitions that a member of a share group fetches from this
+//! broker, so that its requests have only the changes. A session ends with its member's connection.
 //!
-//! A fetch looks only at its session's *candidates*: the partitions that may have records or an error for it. Each of the
-//! others has neither until it changes.
+//! A fetch looks only at its session's *candidates*: the partitions that may have records or an
+//! error for it. Each of the others has neither until it changes.
 
 use std::rc::Rc;
 
@@ -42,7 +42,8 @@ pub(super) struct Sessions {
 }
 
 impl Sessions {
-    /// Opens or continues a session. Returns the partition with which the fetch begins, each time another one.
+    /// Opens or continues a session. Returns the partition with which the fetch begins, each time
+    /// another one.
     pub(super) fn fetch(
         &mut self,
         schedule: &mut Schedule,

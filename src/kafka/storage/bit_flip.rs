@@ -1,5 +1,5 @@
-//! Corrects one flipped bit with the help of a CRC-32C. It is used for the lists that say where chunks are and to which log
-//! they belong, because one bit there would cost all of those chunks.
+//! Corrects one flipped bit with the help of a CRC-32C. It is used for the lists that say where
+//! chunks are and to which log they belong, because one bit there would cost all of those chunks.
 
 use std::borrow::Cow;
 

@@ -1,5 +1,6 @@
-//! A storage in memory with a limit. Once that is reached it refuses clients' records, as a storage at its quota does
-//! (`space`). Groups may go on to one and an eighth of the limit, and metadata and deletions always do.
+//! A storage in memory with a limit. Once that is reached it refuses clients' records, as a storage
+//! at its quota does (`space`). Groups may go on to one and an eighth of the limit, and metadata
+//! and deletions always do.
 
 use super::change::{Change, size_of};
 use super::memory::MemoryStorage;
@@ -26,7 +27,8 @@ pub struct BoundedMemory {
     poisoned: SortedSet<LogId>,
 }
 
-/// Lifts the limit while a restore writes that is known to fit. It has deleted the old data, so it must not fail.
+/// Lifts the limit while a restore writes that is known to fit. It has deleted the old data, so it
+/// must not fail.
 pub fn set_unbounded(memory: &mut BoundedMemory, is_unbounded: bool) {
     memory.is_unbounded = is_unbounded;
 }
@@ -37,7 +39,8 @@ impl BoundedMemory {
         self.wanted_bytes.is_some()
     }
 
-    /// Takes records again if the refused append fits now. One that can never fit holds up no others.
+    /// Takes records again if the refused append fits now. One that can never fit holds up no
+    /// others.
     pub fn look_for_room(&mut self) {
         let (used, max) = (self.used_bytes, self.limit());
         self.wanted_bytes

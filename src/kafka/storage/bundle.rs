@@ -1,5 +1,5 @@
-//! A *bundle* is several chunks of a log in one row of a database, under the base of the first. A row costs IndexedDB as
-//! much as some 10 kB of contents.
+//! A *bundle* is several chunks of a log in one row of a database, under the base of the first. A
+//! row costs IndexedDB as much as some 10 kB of contents.
 //!
 //! ```text
 //! 4        0xFF, "BDL". A batch begins with its offset, and so never with 0xFF
@@ -9,8 +9,8 @@
 //!          the chunks
 //! ```
 //!
-//! Numbers are big-endian. One flipped bit in the head is corrected. A bundle with more damage there is taken for one
-//! chunk, in which its log then finds the damage.
+//! Numbers are big-endian. One flipped bit in the head is corrected. A bundle with more damage
+//! there is taken for one chunk, in which its log then finds the damage.
 
 use std::borrow::Cow;
 
@@ -68,7 +68,8 @@ pub fn bundles(chunks: &[Chunk]) -> Vec<Chunk> {
     rows
 }
 
-/// The chunks in these rows. If a row has lost its end, so has one of its chunks, and the later ones are missing.
+/// The chunks in these rows. If a row has lost its end, so has one of its chunks, and the later
+/// ones are missing.
 pub fn unbundle(rows: &[Chunk]) -> Vec<Chunk> {
     let mut chunks = Vec::new();
     for row in rows {
@@ -125,8 +126,8 @@ pub fn ends_of(change: &Change) -> Vec<Offset> {
     ends
 }
 
-/// Turns a change of chunks into one of rows. `rows` must have each row into which an end of its range falls: the chunks
-/// of such a row that are outside the range are put again.
+/// Turns a change of chunks into one of rows. `rows` must have each row into which an end of its
+/// range falls: the chunks of such a row that are outside the range are put again.
 pub fn in_rows(change: &mut Change, rows: &MemoryStorage) {
     let range = change.chunks_gone.clone();
     let across = |end: Offset| {
@@ -136,7 +137,8 @@ pub fn in_rows(change: &mut Change, rows: &MemoryStorage) {
     };
     if !range.is_empty() {
         let (mut before, within) = across(range.start);
-        // The truncation after a failed write puts the last chunk again. On a full disk it must not copy a row for that.
+        // The truncation after a failed write puts the last chunk again. On a full disk it must not
+        // copy a row for that.
         if !within.is_empty() && within == change.chunks && range.end == ALL.end {
             change.chunks.clear();
             return;

@@ -1,4 +1,5 @@
-//! A write to one log in a uniform shape: ranges that are deleted, then chunks and rows that are put.
+//! A write to one log in a uniform shape: ranges that are deleted, then chunks and rows that are
+//! put.
 
 use std::ops::Range;
 

@@ -1,4 +1,5 @@
-//! The tests that every storage must pass: a list of steps, and `check`, which runs a storage through them.
+//! The tests that every storage must pass: a list of steps, and `check`, which runs a storage
+//! through them.
 
 use bytes::Bytes;
 
@@ -13,7 +14,8 @@ pub enum Action {
     Execute(IoOp),
     /// Let the next write fail.
     FailNextWrite,
-    /// Close the storage, open it again, and check what it recovers. A storage that cannot be closed is only read.
+    /// Close the storage, open it again, and check what it recovers. A storage that cannot be
+    /// closed is only read.
     Reopen,
 }
 
@@ -82,8 +84,8 @@ pub enum Expect {
     Done,
     /// `IoResult::Failed`, whatever the error.
     Failed,
-    /// `IoResult::Read` that begins with these chunks (base and content). If the list is empty, the result must be
-    /// empty too.
+    /// `IoResult::Read` that begins with these chunks (base and content). If the list is empty, the
+    /// result must be empty too.
     Chunks(Vec<(i64, &'static str)>),
     /// Opening recovers exactly this state of the suite's logs and small values.
     State {
@@ -96,8 +98,8 @@ pub enum Expect {
     },
 }
 
-/// The segment rows and the last segment's chunks of one log, each as base and content. Both are empty if the log does
-/// not exist.
+/// The segment rows and the last segment's chunks of one log, each as base and content. Both are
+/// empty if the log does not exist.
 #[derive(Debug, Clone, Default)]
 pub struct StateOf {
     /// Segment rows.
@@ -118,7 +120,8 @@ pub struct Step {
 }
 
 impl Step {
-    /// Compares the actual result with the expected one. The error names the rule and the difference.
+    /// Compares the actual result with the expected one. The error names the rule and the
+    /// difference.
     pub fn check(&self, found: &Found) -> Result<(), String> {
         let agrees = match (&self.expect, found) {
             (Expect::Nothing, _) => true,

@@ -1,5 +1,5 @@
-//! What the journal needs of a database: atomic commits, and reads. A database does not know bundles or entries of the
-//! journal. To it they are chunks.
+//! What the journal needs of a database: atomic commits, and reads. A database does not know
+//! bundles or entries of the journal. To it they are chunks.
 
 use bytes::Bytes;
 
@@ -18,8 +18,9 @@ pub struct Commit {
     pub flush: bool,
 }
 
-/// A read of a log's chunks. It begins with the chunk that has the greatest base at or below `from`, or else with the
-/// first. It brings at least one chunk at or above `from`, and at least `bytes_max` bytes of those, if the log has them.
+/// A read of a log's chunks. It begins with the chunk that has the greatest base at or below
+/// `from`, or else with the first. It brings at least one chunk at or above `from`, and at least
+/// `bytes_max` bytes of those, if the log has them.
 #[derive(Debug, Clone, Copy)]
 pub struct Read {
     /// The log.

@@ -1,6 +1,7 @@
-//! The interface of a broker's storage. The core only describes operations (`log::io`), and a host executes them in a
-//! `Storage`: in memory (`memory`, `bounded`), in memory with faults (`sim::storage`), in files (`folder`), or in IndexedDB
-//! (`web::indexed_db`). A new storage needs no change of the core, but has to pass `conformance`.
+//! The interface of a broker's storage. The core only describes operations (`log::io`), and a host
+//! executes them in a `Storage`: in memory (`memory`, `bounded`), in memory with faults
+//! (`sim::storage`), in files (`folder`), or in IndexedDB (`web::indexed_db`). A new storage needs
+//! no change of the core, but has to pass `conformance`.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
@@ -85,8 +86,8 @@ impl From<Recovered> for Inventory {
     }
 }
 
-/// Opens every log in a storage. It scans the chunks after each log's checkpoint, or else those of its last segment, one
-/// after another, so that hundreds of logs need little more memory than one.
+/// Opens every log in a storage. It scans the chunks after each log's checkpoint, or else those of
+/// its last segment, one after another, so that hundreds of logs need little more memory than one.
 pub async fn open_logs(storage: &impl Storage, now: Instant) -> Result<Opened, IoError> {
     open_logs_with(storage, now, &mut |_, _| {}).await
 }
@@ -146,7 +147,8 @@ pub async fn open_logs_with(
     Ok(Opened { meta, logs })
 }
 
-/// The complete contents of a storage, in memory at once. For tests and tools that inspect a storage.
+/// The complete contents of a storage, in memory at once. For tests and tools that inspect a
+/// storage.
 pub async fn recovered(storage: &impl Storage) -> Result<Recovered, IoError> {
     let Inventory { meta, rows } = storage.inventory().await?;
     let mut tails: SortedMap<LogId, Vec<Chunk>> = SortedMap::new();
@@ -186,8 +188,8 @@ struct Progress {
     or_else: Option<Offset>,
 }
 
-/// Passes on the chunks from each start to the end of its log, in slices. The chunks of a log come in order; slices of
-/// several logs alternate.
+/// Passes on the chunks from each start to the end of its log, in slices. The chunks of a log come
+/// in order; slices of several logs alternate.
 async fn read_ends(
     storage: &impl Storage,
     mut waiting: Vec<Progress>,
@@ -213,7 +215,8 @@ async fn read_ends(
                 IoResult::Failed(error) => return Err(error),
                 IoResult::Done => unreachable!("a read gives chunks"),
             };
-            // The first chunk may begin before the requested offset. It counts towards the read's limit all the same.
+            // The first chunk may begin before the requested offset. It counts towards the read's
+            // limit all the same.
             let is_all = change::size_of(&chunks) < bytes_max;
             chunks.retain(|chunk| chunk.base >= progress.at);
             if let Some(at) = progress.or_else.take()

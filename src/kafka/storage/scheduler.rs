@@ -1,6 +1,7 @@
-//! Decides which of a broker's storage operations run at the same time: one run of writes, and a few runs of reads
-//! beside it. The operations of one log still take effect, and complete, in the order of their submission, and
-//! so do all writes: the mark of a clean shutdown confirms those before it.
+//! Decides which of a broker's storage operations run at the same time: one run of writes, and a
+//! few runs of reads beside it. The operations of one log still take effect, and complete, in the
+//! order of their submission, and so do all writes: the mark of a clean shutdown confirms those
+//! before it.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::LogId;
@@ -48,7 +49,8 @@ impl Scheduler {
         !self.read.is_empty()
     }
 
-    /// The writes that may begin, if the previous ones have ended. Call `writes_ended` after they have completed.
+    /// The writes that may begin, if the previous ones have ended. Call `writes_ended` after they
+    /// have completed.
     pub fn take_writes(&mut self) -> Run {
         let run = if self.written.is_none() {
             self.take(false)
@@ -86,7 +88,8 @@ impl Scheduler {
         self.read.remove(&first);
     }
 
-    /// Takes the operations of one kind before which no operation of their log waits or is under way.
+    /// Takes the operations of one kind before which no operation of their log waits or is under
+    /// way.
     fn take(&mut self, reads: bool) -> Run {
         let mut busy = SortedSet::new();
         for logs in self.read.values().chain(&self.written) {

@@ -1,6 +1,6 @@
-//! How a storage behaves once it has reached the browser's quota. It reserves a part of the quota from the start.
-//! Without this reserve nothing could be deleted any more, because a deletion first writes a record to the metadata
-//! log.
+//! How a storage behaves once it has reached the browser's quota. It reserves a part of the quota
+//! from the start. Without this reserve nothing could be deleted any more, because a deletion first
+//! writes a record to the metadata log.
 //!
 //! | state | accepts | if the quota refuses a write |
 //! |---|---|---|
@@ -9,7 +9,8 @@
 //! | half spent | the same as full | all spent: the second half is released |
 //! | all spent | metadata, and operations that free space | the write fails |
 //!
-//! A storage is open again as soon as it can reserve the whole reserve anew and still has room beside it.
+//! A storage is open again as soon as it can reserve the whole reserve anew and still has room
+//! beside it.
 
 use tabmq_log::io::{Claim, IoOp};
 
@@ -35,7 +36,8 @@ pub enum Space {
 pub enum Remedy {
     /// Refuse the operations that the new state no longer accepts.
     LeaveOut,
-    /// Release this part of the reserve, and refuse the operations that the new state no longer accepts.
+    /// Release this part of the reserve, and refuse the operations that the new state no longer
+    /// accepts.
     Release(usize),
     /// No part of the reserve is left: the write fails.
     Nothing,

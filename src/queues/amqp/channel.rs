@@ -1,10 +1,12 @@
 //! One channel, which is one session of the queues.
 //!
-//! A method takes effect at once. Its reply waits for a barrier, so it leaves in order and after the commit of what it reports.
+//! A method takes effect at once. Its reply waits for a barrier, so it leaves in order and after
+//! the commit of what it reports.
 //!
-//! An open channel *drains* when either side closes it: it takes no more methods, and waits until its replies and confirms have left
-//! and its publishes and acks are committed. Then its session ends. If the client has closed it, close-ok follows and it is *closed*.
-//! After an exception, channel.close follows, and the channel is *failed* until the client's close-ok.
+//! An open channel *drains* when either side closes it: it takes no more methods, and waits until
+//! its replies and confirms have left and its publishes and acks are committed. Then its session
+//! ends. If the client has closed it, close-ok follows and it is *closed*. After an exception,
+//! channel.close follows, and the channel is *failed* until the client's close-ok.
 
 use std::collections::VecDeque;
 
@@ -132,8 +134,9 @@ impl Channel {
         }
     }
 
-    /// True if this frame must wait for an output of the queues, because its answer could overtake an earlier one or fill the memory.
-    /// Only a client that does not wait for its replies sends such a frame.
+    /// True if this frame must wait for an output of the queues, because its answer could overtake
+    /// an earlier one or fill the memory. Only a client that does not wait for its replies sends
+    /// such a frame.
     pub fn is_busy_for(&self, frame: &Frame) -> bool {
         let Some(id) = frame.method_id().filter(|_| self.is_open()) else {
             return false;
@@ -192,8 +195,8 @@ impl Channel {
         Ok(())
     }
 
-    /// Takes an `Output::Failed`. The topic of a stream may have been refused, so a waiting declare-ok and all later replies
-    /// give way to the exception.
+    /// Takes an `Output::Failed`. The topic of a stream may have been refused, so a waiting
+    /// declare-ok and all later replies give way to the exception.
     pub fn failed(&mut self, exception: Exception, context: &mut Context) -> Result<(), Exception> {
         let is_declare =
             |reply: &Reply| matches!(reply, Reply::Send(Some(Method::QueueDeclareOk { .. })));
@@ -239,7 +242,8 @@ impl Channel {
             consumer_tag,
             nowait: true,
         };
-        // If this channel has deleted the queue, delete-ok comes first. py-amqp fails on the other order.
+        // If this channel has deleted the queue, delete-ok comes first. py-amqp fails on the other
+        // order.
         if self.replies.is_empty() {
             context.outbox.method(self.number(), &cancel);
         } else {
@@ -283,8 +287,9 @@ impl Channel {
         }
         self.assembly = None;
         self.publisher.transaction().map(std::mem::take);
-        // These would lose what they get now. The others stay until the session ends: were they cancelled before their messages are
-        // requeued, the next single active consumer would get later messages first.
+        // These would lose what they get now. The others stay until the session ends: were they
+        // cancelled before their messages are requeued, the next single active consumer would get
+        // later messages first.
         self.consumers
             .without_acks()
             .for_each(|consumer| context.queues.cancel(consumer));
@@ -646,7 +651,8 @@ impl Channel {
 /// The method of a frame that must be one.
 pub fn decode(frame: &Frame) -> Result<Method, Exception> {
     let payload = match frame.method_id() {
-        // Publish, ack, reject and nack. The strings and tables of other methods may be kept, and must not hold a chunk in memory.
+        // Publish, ack, reject and nack. The strings and tables of other methods may be kept, and
+        // must not hold a chunk in memory.
         Some(PUBLISH | (60, 80 | 90 | 120)) => frame.payload.clone(),
         _ if frame.kind == Kind::Method => Bytes::copy_from_slice(&frame.payload),
         _ => {

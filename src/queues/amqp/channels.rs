@@ -1,4 +1,5 @@
-//! The channels of a connection, with the sums and deadlines that are bounded for all of them together.
+//! The channels of a connection, with the sums and deadlines that are bounded for all of them
+//! together.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};

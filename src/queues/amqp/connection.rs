@@ -1,9 +1,10 @@
 //! The server's side of one socket.
 //!
-//! The handshake goes from `Header` through `Starting`, `Tuning` and `Opening` to `Running`. When either side closes a running
-//! connection, it is `Draining` until its channels have ended. Then connection.close or close-ok is sent, and it is `Closing` until
-//! the client answers, or closes the socket, or the time is up. A failure before the login sends nothing but is `Closing` too.
-//! A wrong protocol header and a timeout go straight to `Closed`.
+//! The handshake goes from `Header` through `Starting`, `Tuning` and `Opening` to `Running`. When
+//! either side closes a running connection, it is `Draining` until its channels have ended. Then
+//! connection.close or close-ok is sent, and it is `Closing` until the client answers, or closes
+//! the socket, or the time is up. A failure before the login sends nothing but is `Closing` too. A
+//! wrong protocol header and a timeout go straight to `Closed`.
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, earliest};
@@ -110,18 +111,20 @@ impl Connection {
         }
     }
 
-    /// Lets these users log in too, and not guest with the password guest. Call it before `receive`.
+    /// Lets these users log in too, and not guest with the password guest. Call it before
+    /// `receive`.
     pub fn set_port_users(&mut self, users: PortUsers) {
         self.port_users = Some(users);
     }
 
-    /// Says that the host reports the client's end. The client may then be silent for any time, as in a hidden tab, whose timers are
-    /// slow. Call it before `receive`.
+    /// Says that the host reports the client's end. The client may then be silent for any time, as
+    /// in a hidden tab, whose timers are slow. Call it before `receive`.
     pub fn set_in_process(&mut self) {
         self.is_in_process = true;
     }
 
-    /// Received bytes, in chunks of any size. They are handled at once, unless the connection is blocked or has too many replies.
+    /// Received bytes, in chunks of any size. They are handled at once, unless the connection is
+    /// blocked or has too many replies.
     pub fn receive(&mut self, now: Instant, bytes: Bytes, queues: &mut Queues) {
         self.flow.now = now;
         self.received_bytes += bytes.len() as u64;
@@ -180,7 +183,8 @@ impl Connection {
         self.flow.stall == Some(Stall::Blocked)
     }
 
-    /// With a reason, the connection stops at its next publish. `notify`: also send connection.blocked (not for a short wait).
+    /// With a reason, the connection stops at its next publish. `notify`: also send
+    /// connection.blocked (not for a short wait).
     pub fn set_blocked(
         &mut self,
         now: Instant,
@@ -254,7 +258,8 @@ impl Connection {
         self.outbox.len()
     }
 
-    /// All bytes to send. Take them only when the client can read them: what is left here bounds the replies to that client.
+    /// All bytes to send. Take them only when the client can read them: what is left here bounds
+    /// the replies to that client.
     pub fn take_bytes(&mut self) -> Vec<u8> {
         self.outbox.take()
     }
@@ -265,7 +270,8 @@ impl Connection {
         (used - std::mem::replace(&mut self.reported_bytes, used)) as usize
     }
 
-    /// True if the socket is to be closed after `take_bytes`. The server then calls `Queues::disconnect`.
+    /// True if the socket is to be closed after `take_bytes`. The server then calls
+    /// `Queues::disconnect`.
     pub fn is_closed(&self) -> bool {
         matches!(self.state, State::Closed)
     }
@@ -462,7 +468,8 @@ impl Connection {
                 self.timeout = None;
             }
             (State::Running, Method::ConnectionClose { .. }) => self.drain(None, queues),
-            // A password never expires, so there is nothing to renew. RabbitMQ answers the same for its own users.
+            // A password never expires, so there is nothing to renew. RabbitMQ answers the same for
+            // its own users.
             (State::Running, Method::ConnectionUpdateSecret { .. }) => {
                 self.outbox.method(0, &Method::ConnectionUpdateSecretOk);
             }
@@ -511,7 +518,8 @@ impl Connection {
     fn fail(&mut self, exception: Exception, queues: &mut Queues) {
         match self.state {
             State::Opening | State::Running => self.drain(Some(exception), queues),
-            // RabbitMQ only logs why it refuses the limits. A warning can be overlooked, so the client is told too.
+            // RabbitMQ only logs why it refuses the limits. A warning can be overlooked, so the
+            // client is told too.
             State::Tuning if exception.code == Code::NOT_ALLOWED => {
                 self.drain(Some(exception), queues)
             }
@@ -575,7 +583,8 @@ impl Connection {
         self.await_socket_end(false);
     }
 
-    /// The client closes the socket first, since some clients take its end for an error while they handle close-ok.
+    /// The client closes the socket first, since some clients take its end for an error while they
+    /// handle close-ok.
     fn await_socket_end(&mut self, is_mute: bool) {
         self.state = State::Closing { is_mute };
         self.channels = Channels::new(self.id);

@@ -74,7 +74,8 @@ impl Unacked {
         self.last_tag
     }
 
-    /// Removes a tag, with `multiple` also the lower ones, and gives each to `take` in order. 0 with `multiple` means all.
+    /// Removes a tag, with `multiple` also the lower ones, and gives each to `take` in order. 0
+    /// with `multiple` means all.
     pub fn remove(
         &mut self,
         tag: u64,

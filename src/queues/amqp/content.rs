@@ -1,6 +1,7 @@
 //! Puts a published message together from its method, header and body frames.
 //!
-//! The message is copied out of the received chunks, since a queue may keep it for long and a chunk holds many messages.
+//! The message is copied out of the received chunks, since a queue may keep it for long and a chunk
+//! holds many messages.
 
 use bytes::Bytes;
 use tabmq_queues::{Message, Name, codec};
@@ -16,7 +17,8 @@ const OVERHEAD_BYTES: usize = 256;
 /// Room for the usual properties, so that they need no second allocation.
 const PROPERTIES_BYTES_USUAL: usize = 16;
 
-/// A whole publish. Its properties are not decoded, so that a transaction holds no more than was sent.
+/// A whole publish. Its properties are not decoded, so that a transaction holds no more than was
+/// sent.
 #[derive(Debug, Clone)]
 pub struct Publish {
     pub mandatory: bool,
@@ -101,7 +103,8 @@ impl Assembly {
                     .because("expected content body, got non content body frame instead"));
             }
         };
-        // Only after the last frame, as in RabbitMQ: amqplib reuses the number of a closed channel while it still sends.
+        // Only after the last frame, as in RabbitMQ: amqplib reuses the number of a closed channel
+        // while it still sends.
         if self.received == size && size > body_bytes_max {
             return Err(Code::PRECONDITION_FAILED.because(format!(
                 "message size {size} is larger than configured max size {body_bytes_max}"
@@ -146,7 +149,8 @@ impl Assembly {
             return Ok(());
         }
         let (length, size) = (self.received as usize, size as usize);
-        // Memory follows the bytes that have come, not the size that is announced, and ends at that size exactly.
+        // Memory follows the bytes that have come, not the size that is announced, and ends at that
+        // size exactly.
         if length > self.body.capacity() {
             let capacity = (length * 4).max(FRAME_BYTES_MAX as usize / 4).min(size);
             self.body.reserve_exact(capacity - self.body.len());

@@ -267,7 +267,8 @@ pub fn write_method(to: &mut Vec<u8>, channel: u16, method: &Method) {
     write_frame(to, Kind::Method, channel, |to| method.encode(to));
 }
 
-/// Writes the header frame and the body frames of a message. `frame_max` counts a frame's 8 bytes; 0: no limit.
+/// Writes the header frame and the body frames of a message. `frame_max` counts a frame's 8 bytes;
+/// 0: no limit.
 pub fn write_content(
     to: &mut Vec<u8>,
     channel: u16,

@@ -1,4 +1,5 @@
-//! The steps of the handshake that need no state: what the server offers, the login, and the negotiated limits.
+//! The steps of the handshake that need no state: what the server offers, the login, and the
+//! negotiated limits.
 
 use bytes::Bytes;
 use tabmq_queues::{Name, PortUsers, Queues, RabbitMqVersion, Table, Value, codec};
@@ -87,7 +88,8 @@ pub enum Rights {
 }
 
 impl Rights {
-    /// `None` if the login is refused. A port that has users refuses guest with the password guest, which everybody knows.
+    /// `None` if the login is refused. A port that has users refuses guest with the password guest,
+    /// which everybody knows.
     pub fn of(
         user: &str,
         password: &[u8],
@@ -178,7 +180,8 @@ pub fn check_tune(
     Ok(())
 }
 
-/// Says why `check_tune` has refused a client, because libraries such as amqplib don't show the text of connection.close.
+/// Says why `check_tune` has refused a client, because libraries such as amqplib don't show the
+/// text of connection.close.
 pub fn warn_of_refused_tune(
     properties: &Table,
     frame_max: u32,

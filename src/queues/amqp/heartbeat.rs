@@ -1,8 +1,10 @@
-//! Heartbeats. Traffic is sampled every half interval, so that the deadline does not move with each frame.
+//! Heartbeats. Traffic is sampled every half interval, so that the deadline does not move with each
+//! frame.
 
 use tabmq_base::time::{Duration, Instant};
 
-/// A client that is silent in this many samples in a row is taken for dead: after 2 to 2.5 intervals.
+/// A client that is silent in this many samples in a row is taken for dead: after 2 to 2.5
+/// intervals.
 const SILENT_SAMPLES_MAX: u8 = 4;
 
 /// What a sample asks for.
@@ -39,7 +41,8 @@ impl Heartbeat {
         })
     }
 
-    /// Takes the connection's totals of bytes, without those of its own heartbeats. While the server does not read, silence does not count.
+    /// Takes the connection's totals of bytes, without those of its own heartbeats. While the
+    /// server does not read, silence does not count.
     pub fn sample(&mut self, now: Instant, received: u64, written: u64, is_reading: bool) -> Due {
         if now < self.next_sample {
             return Due::Nothing;

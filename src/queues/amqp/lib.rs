@@ -1,6 +1,7 @@
 //! AMQP 0-9-1, as RabbitMQ 4.2 speaks it.
 //!
-//! `frame` and `method` are the wire format, for either side. `Connection` is the server's side of one socket.
+//! `frame` and `method` are the wire format, for either side. `Connection` is the server's side of
+//! one socket.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]

@@ -1,4 +1,5 @@
-//! The methods of AMQP 0-9-1 with RabbitMQ's extensions, as one table. Either side can write and read each of them.
+//! The methods of AMQP 0-9-1 with RabbitMQ's extensions, as one table. Either side can write and
+//! read each of them.
 
 use bytes::{Buf, BufMut, Bytes};
 use tabmq_queues::Table;
@@ -11,7 +12,8 @@ pub enum MethodError {
     NoId,
     /// No method has this class and number.
     Unknown(u16, u16),
-    /// The fields of the method with this class and number are wrong. `None`: bytes follow the last field.
+    /// The fields of the method with this class and number are wrong. `None`: bytes follow the last
+    /// field.
     Fields(u16, u16, Option<DecodeError>),
 }
 
@@ -209,7 +211,8 @@ impl Method {
         }
     }
 
-    /// The name of the method with this class and number, as RabbitMQ writes it: `queue.declare_ok`.
+    /// The name of the method with this class and number, as RabbitMQ writes it:
+    /// `queue.declare_ok`.
     pub fn name_of(id: (u16, u16)) -> Option<&'static str> {
         Self::ALL
             .iter()

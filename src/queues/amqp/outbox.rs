@@ -46,7 +46,8 @@ impl Outbox {
         self.bytes.len()
     }
 
-    /// The bytes that answer the client's own frames. Only reading less bounds them; the server bounds deliveries.
+    /// The bytes that answer the client's own frames. Only reading less bounds them; the server
+    /// bounds deliveries.
     pub fn reply_bytes(&self) -> usize {
         self.bytes.len() - self.delivery_bytes
     }
@@ -93,7 +94,8 @@ impl Outbox {
         Position(self.taken + self.bytes.len() as u64)
     }
 
-    /// Makes the basic.ack at `position` one for all publishes up to `delivery_tag`. False if that frame was taken.
+    /// Makes the basic.ack at `position` one for all publishes up to `delivery_tag`. False if that
+    /// frame was taken.
     pub fn extend_ack(&mut self, position: Position, delivery_tag: u64) -> bool {
         if position.0 <= self.taken {
             return false;
@@ -105,7 +107,8 @@ impl Outbox {
         true
     }
 
-    /// Writes basic.deliver. It makes no `Method`, which would copy the exchange's name for each message.
+    /// Writes basic.deliver. It makes no `Method`, which would copy the exchange's name for each
+    /// message.
     pub fn deliver(
         &mut self,
         channel: u16,

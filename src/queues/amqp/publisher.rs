@@ -1,4 +1,5 @@
-//! What becomes of a channel's publishes: passed on, confirmed, or held in a transaction with the channel's acks.
+//! What becomes of a channel's publishes: passed on, confirmed, or held in a transaction with the
+//! channel's acks.
 
 use tabmq_queues::faults::Faulted;
 use tabmq_queues::stats::Stat;
@@ -132,7 +133,8 @@ impl Publisher {
         transaction.check_size()
     }
 
-    /// Applies the open transaction: all of it, or nothing if one of its publishes is no longer allowed.
+    /// Applies the open transaction: all of it, or nothing if one of its publishes is no longer
+    /// allowed.
     pub fn commit(&mut self, queues: &mut Queues, outbox: &mut Outbox) -> Result<(), Exception> {
         let Transaction {
             publishes, acks, ..
@@ -159,7 +161,8 @@ impl Publisher {
         })
     }
 
-    /// Takes an `Output::Confirm`. After the last one of a commit, returns how that commit has ended.
+    /// Takes an `Output::Confirm`. After the last one of a commit, returns how that commit has
+    /// ended.
     pub fn confirm(
         &mut self,
         ticket: u64,
@@ -202,7 +205,8 @@ impl Publisher {
             outbox.unroutable(channel, message);
             self.confirms.end_ack();
         }
-        // It waits for no commit. If its confirm came through the queues, the return of a later message would overtake it.
+        // It waits for no commit. If its confirm came through the queues, the return of a later
+        // message would overtake it.
         if let (Mode::Confirming, Some(ticket)) = (&self.mode, ticket)
             && is_next_to_confirm
         {

@@ -34,7 +34,8 @@ impl Topology {
         }
     }
 
-    /// True if the method names a queue that may be a new Kafka topic. The queues know at the next barrier.
+    /// True if the method names a queue that may be a new Kafka topic. The queues know at the next
+    /// barrier.
     pub fn finds_topic(&self, method: &Method, queues: &mut Queues) -> bool {
         let (Method::QueueDeclare {
             queue,
@@ -49,7 +50,8 @@ impl Topology {
         utf8(queue).is_ok_and(|name| !name.is_empty() && queues.find_topic(self.session, name))
     }
 
-    /// Returns the reply, unless the method has `nowait`. A method of another class is an exception.
+    /// Returns the reply, unless the method has `nowait`. A method of another class is an
+    /// exception.
     pub fn handle(
         &mut self,
         method: Method,

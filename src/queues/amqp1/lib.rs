@@ -1,4 +1,5 @@
-//! AMQP 1.0, as RabbitMQ 4.2 and ActiveMQ Classic speak it. They share the wire, but not the meaning of addresses and outcomes.
+//! AMQP 1.0, as RabbitMQ 4.2 and ActiveMQ Classic speak it. They share the wire, but not the
+//! meaning of addresses and outcomes.
 //!
 //! ```text
 //! bytes ─► Endpoint (sessions, links, credit) ─► Request ─┬─► rabbitmq ─► Queues

@@ -4,11 +4,13 @@
 pub const FRAME_BYTES_MAX: u32 = 131_072;
 /// The smallest limit that a client may set for the server's frames.
 pub const FRAME_BYTES_MIN: u32 = 512;
-/// How deeply lists, maps, arrays and described values may be nested, except in a body that is not read.
+/// How deeply lists, maps, arrays and described values may be nested, except in a body that is not
+/// read.
 pub const DEPTH_MAX: usize = 32;
 /// The most values in the sections of a message that are read.
 pub const VALUES_MAX: usize = 1 << 18;
-/// The most values in a performative. Thousands of attaches can wait for their answers, each with its values.
+/// The most values in a performative. Thousands of attaches can wait for their answers, each with
+/// its values.
 pub const FRAME_VALUES_MAX: usize = 4096;
 /// The most bytes that are kept of the description with which a client rejects messages.
 pub const DESCRIPTION_BYTES_MAX: usize = 4096;

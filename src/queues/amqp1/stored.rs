@@ -1,5 +1,5 @@
-//! How a message of the queues keeps the bytes that a client of AMQP 1.0 has sent. Its body has some of them, and the binary header
-//! `tabmq_queues::amqp1::SECTIONS` has the rest:
+//! How a message of the queues keeps the bytes that a client of AMQP 1.0 has sent. Its body has
+//! some of them, and the binary header `tabmq_queues::amqp1::SECTIONS` has the rest:
 //!
 //! ```text
 //! version  u8   1
@@ -20,7 +20,8 @@ use crate::sections::Sections;
 
 const VERSION: u8 = 1;
 
-/// Adds the header. The pieces at `cuts`, which are in order, become the body. Without any, the body stays as it is.
+/// Adds the header. The pieces at `cuts`, which are in order, become the body. Without any, the
+/// body stays as it is.
 pub fn keep(message: &mut Message, payload: &Bytes, cuts: &[Range<usize>]) {
     let cut_bytes: usize = cuts.iter().map(Range::len).sum();
     let mut kept = Vec::with_capacity(5 + 8 * cuts.len() + payload.len() - cut_bytes);
@@ -52,7 +53,8 @@ pub fn keep(message: &mut Message, payload: &Bytes, cuts: &[Range<usize>]) {
         .set(SECTIONS, Value::Binary(kept.into()));
 }
 
-/// The message as its client has sent it. `None` if it has no such header, or one that does not fit its body.
+/// The message as its client has sent it. `None` if it has no such header, or one that does not fit
+/// its body.
 pub fn restore(message: &Message) -> Option<Sections> {
     let Value::Binary(kept) = message.properties.headers.as_ref()?.get(SECTIONS)? else {
         return None;

@@ -16,7 +16,8 @@ const SHA512: (&str, usize) = ("rabbit_password_hashing_sha512", SALT_BYTES + 64
 /// How a password is hashed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Hashing {
-    /// `rabbit_password_hashing_sha256`, or `rabbit_password_hashing_md5` if the hash has the length of MD5.
+    /// `rabbit_password_hashing_sha256`, or `rabbit_password_hashing_md5` if the hash has the
+    /// length of MD5.
     #[default]
     Sha256,
     /// `rabbit_password_hashing_sha512`.
@@ -26,7 +27,8 @@ pub enum Hashing {
 /// A user.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct User {
-    /// Four bytes of salt, then the hash of salt and password, as in a file of definitions. Empty: the user can't log in.
+    /// Four bytes of salt, then the hash of salt and password, as in a file of definitions. Empty:
+    /// the user can't log in.
     pub password_hash: Vec<u8>,
     /// The hash function.
     pub hashing: Hashing,
@@ -44,8 +46,8 @@ impl User {
         }
     }
 
-    /// A user with a hash of RabbitMQ's. Without an algorithm, the hash's length tells it. If the hash can't be used, the user
-    /// can't log in, and the second value says why.
+    /// A user with a hash of RabbitMQ's. Without an algorithm, the hash's length tells it. If the
+    /// hash can't be used, the user can't log in, and the second value says why.
     pub fn with_hash(
         algorithm: Option<&str>,
         hash: Vec<u8>,
@@ -81,7 +83,8 @@ impl User {
             hashing,
             tags,
         };
-        // An unusable hash is kept for exports, unless it would then count as one of another algorithm.
+        // An unusable hash is kept for exports, unless it would then count as one of another
+        // algorithm.
         if known.is_none_or(|(name, _)| name != user.algorithm()) {
             user.password_hash.clear();
         }
@@ -109,7 +112,8 @@ impl User {
     }
 }
 
-/// The users that a host has given to one of its ports. They have all rights, and are not in the journal.
+/// The users that a host has given to one of its ports. They have all rights, and are not in the
+/// journal.
 #[derive(Clone, Default)]
 pub struct PortUsers(Vec<(String, String)>);
 
@@ -127,8 +131,9 @@ impl PortUsers {
     }
 }
 
-/// For protocols that check no permissions: a port with an empty list of users admits the journal's administrators, who
-/// could give themselves any permission. As on all ports with users, guest needs another password than guest.
+/// For protocols that check no permissions: a port with an empty list of users admits the journal's
+/// administrators, who could give themselves any permission. As on all ports with users, guest
+/// needs another password than guest.
 pub fn admits_administrator(
     port: &PortUsers,
     queues: &Queues,
@@ -170,7 +175,8 @@ pub enum Access {
     Read,
 }
 
-/// The names on which a user has each right, in one virtual host. The empty expression matches no name.
+/// The names on which a user has each right, in one virtual host. The empty expression matches no
+/// name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Permission([Pattern; 3]);
 
@@ -187,8 +193,8 @@ impl Permission {
         self.0[access as usize].as_str()
     }
 
-    /// True if the user has this right on this name. The default exchange counts as `amq.default`. False if the expression
-    /// reaches its step limit.
+    /// True if the user has this right on this name. The default exchange counts as `amq.default`.
+    /// False if the expression reaches its step limit.
     pub fn allows(&self, access: Access, name: &str) -> bool {
         match self.pattern(access) {
             // Checked at each publish.

@@ -6,10 +6,11 @@ use bytes::Bytes;
 
 use crate::{Client, Message, Properties, Value};
 
-/// The reserved header with a message's original sections. Other protocols neither show nor accept it: a forged one would get
-/// past the check of `user_id`.
+/// The reserved header with a message's original sections. Other protocols neither show nor accept
+/// it: a forged one would get past the check of `user_id`.
 pub const SECTIONS: &str = "x-tabmq-amqp-1.0";
-/// Before the name of a modified annotation whose header has lost its type. This reserved header has the value as AMQP 1.0 encodes it.
+/// Before the name of a modified annotation whose header has lost its type. This reserved header
+/// has the value as AMQP 1.0 encodes it.
 pub const TYPED: &str = "x-tabmq-amqp-1.0:";
 /// The `type` of a message whose body is encoded sections: a value or sequences, and the footer.
 pub const ENCODED: &str = "amqp-1.0";
@@ -38,7 +39,8 @@ pub struct LinkDescription {
     pub is_presettled: bool,
 }
 
-/// The name that a client has given its connection, or else its container id, unless a library has generated that as a UUID.
+/// The name that a client has given its connection, or else its container id, unless a library has
+/// generated that as a UUID.
 pub fn given_name(client: &Client) -> Option<&str> {
     let text = |name| client.properties.get(name).and_then(Value::as_str);
     let is_uuid = |id: &str| {
@@ -96,8 +98,8 @@ pub(crate) fn bytes_outside_body(message: &Message) -> usize {
     }
 }
 
-/// Where the content is in a body that is an encoded string or binary, and true for a binary. If the body was cut, the content ends
-/// beyond it.
+/// Where the content is in a body that is an encoded string or binary, and true for a binary. If
+/// the body was cut, the content ends beyond it.
 pub fn bytes_in(message: &Message) -> Option<(Range<usize>, bool)> {
     message
         .properties

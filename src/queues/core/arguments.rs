@@ -1,5 +1,5 @@
-//! Which arguments each type of queue takes, their checks, and when a second declaration equals the first. The texts of the
-//! refusals are RabbitMQ's, because programs match them.
+//! Which arguments each type of queue takes, their checks, and when a second declaration equals the
+//! first. The texts of the refusals are RabbitMQ's, because programs match them.
 
 use std::fmt;
 

@@ -1,6 +1,8 @@
-//! Every setting that the queue server accepts, with its effect or its warning. A setting that is not listed warns as unknown.
+//! Every setting that the queue server accepts, with its effect or its warning. A setting that is
+//! not listed warns as unknown.
 //!
-//! docs/reference/settings.md shows this table. `UPDATE_DOCS=1 cargo test -p tabmq-queues --lib audit` writes it there.
+//! docs/reference/settings.md shows this table. `UPDATE_DOCS=1 cargo test -p tabmq-queues --lib
+//! audit` writes it there.
 
 use Place::*;
 
@@ -28,7 +30,8 @@ pub enum Place {
     Nack,
     /// A part of a STOMP destination.
     Destination,
-    /// A header of SUBSCRIBE in RabbitMQ's dialect of STOMP. The places above are those of ActiveMQ's.
+    /// A header of SUBSCRIBE in RabbitMQ's dialect of STOMP. The places above are those of
+    /// ActiveMQ's.
     RabbitMqSubscribe,
     /// An option of an OpenWire consumer.
     OpenWire,
@@ -39,7 +42,8 @@ pub(crate) struct Row {
     place: Place,
     /// Separated by spaces.
     names: &'static str,
-    /// Without an effect, every use warns. Otherwise, the code that reads the setting decides when to warn.
+    /// Without an effect, every use warns. Otherwise, the code that reads the setting decides when
+    /// to warn.
     pub effect: Option<&'static str>,
     pub warning: Option<&'static str>,
 }

@@ -1,7 +1,8 @@
-//! The dead letters that a queue with the strategy `at-least-once` holds until their targets have taken them.
+//! The dead letters that a queue with the strategy `at-least-once` holds until their targets have
+//! taken them.
 //!
-//! They stay entries of their queue in the journal. Which targets already have a letter is not stored, so these get it again after
-//! a restart.
+//! They stay entries of their queue in the journal. Which targets already have a letter is not
+//! stored, so these get it again after a restart.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;

@@ -16,9 +16,11 @@ pub struct Death<'a> {
     pub time: Instant,
     /// The queue's dead-letter exchange.
     pub exchange: Name,
-    /// The queue's dead-letter routing key. With it, the dead letter is not routed by `CC` or `BCC`.
+    /// The queue's dead-letter routing key. With it, the dead letter is not routed by `CC` or
+    /// `BCC`.
     pub key: Option<Bytes>,
-    /// False if an `x-death` in the message is not counted on. Since RabbitMQ 4.0, that holds for one that a client has published.
+    /// False if an `x-death` in the message is not counted on. Since RabbitMQ 4.0, that holds for
+    /// one that a client has published.
     pub has_died_before: bool,
 }
 
@@ -124,7 +126,8 @@ pub(crate) fn unrejected_deaths(dead_letter: &Message) -> impl Iterator<Item = &
     deaths.take_while(|death| !has(death, "reason", "rejected"))
 }
 
-/// RabbitMQ 3.13 forgets the deaths of a published message that lack a field, or whose time is no number.
+/// RabbitMQ 3.13 forgets the deaths of a published message that lack a field, or whose time is no
+/// number.
 fn is_whole(death: &Table) -> bool {
     let is_time =
         |value: &Value| matches!(value, Value::Timestamp(_)) || value.as_integer().is_some();

@@ -1,5 +1,6 @@
-//! Warnings of what works here and in RabbitMQ 4.2, but not in 4.3 with its defaults. The protocols call them, because the same
-//! queue or prefetch is fine when the server or a client of ActiveMQ asks for it.
+//! Warnings of what works here and in RabbitMQ 4.2, but not in 4.3 with its defaults. The protocols
+//! call them, because the same queue or prefetch is fine when the server or a client of ActiveMQ
+//! asks for it.
 
 use crate::queue::Role;
 use crate::{Queues, RabbitMqVersion, SessionId};

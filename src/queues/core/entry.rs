@@ -6,7 +6,8 @@ use crate::id_map::Keyed;
 use crate::packed::Words;
 use crate::{DeathReason, MessageId};
 
-/// A queue, for as long as it exists. A queue that is declared again has a new id, so the old one's entries can't reach it.
+/// A queue, for as long as it exists. A queue that is declared again has a new id, so the old one's
+/// entries can't reach it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct QueueId(pub u64);
 
@@ -23,7 +24,8 @@ pub(crate) struct Entry {
     pub body_bytes: u32,
     /// How often it has come back from a client. Only a quorum queue stores each change.
     pub returns: u32,
-    /// 0, or a hash of its `JMSXGroupID` whose last bit says that it ends the group. In the scheduler, a hash of its job.
+    /// 0, or a hash of its `JMSXGroupID` whose last bit says that it ends the group. In the
+    /// scheduler, a hash of its job.
     pub group: u64,
     /// Its priority, as far as its queue tells priorities apart.
     pub level: u8,
@@ -31,11 +33,14 @@ pub(crate) struct Entry {
     pub is_redelivered: bool,
     /// True if the server goes on counting in its `x-death`.
     pub has_died: bool,
-    /// True once a dead-letter routing key has replaced its keys. Its `CC` and `BCC` then count no more.
+    /// True once a dead-letter routing key has replaced its keys. Its `CC` and `BCC` then count no
+    /// more.
     pub has_one_key: bool,
-    /// True if JMS has sent or rejected it. It then expires at any position, and has a dead-letter queue by default.
+    /// True if JMS has sent or rejected it. It then expires at any position, and has a dead-letter
+    /// queue by default.
     pub is_jms: bool,
-    /// Set if a client has made it die, and its dead letter has to wait. Loading then does not make it ready.
+    /// Set if a client has made it die, and its dead letter has to wait. Loading then does not make
+    /// it ready.
     pub death: Option<DeathReason>,
 }
 

@@ -1,11 +1,12 @@
-//! What happens to each message, for the page's picture, the Lab and the simulator's invariants. Made only while tracing is on,
-//! except the drops that are faults.
+//! What happens to each message, for the page's picture, the Lab and the simulator's invariants.
+//! Made only while tracing is on, except the drops that are faults.
 
 use serde::Serialize;
 
 use crate::{ConnectionId, ConsumerId, MessageId, Name};
 
-/// One step of a message. A dead letter, or a delayed message that is due, is routed again, with a `cause`.
+/// One step of a message. A dead letter, or a delayed message that is due, is routed again, with a
+/// `cause`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(
     tag = "type",
@@ -14,7 +15,8 @@ use crate::{ConnectionId, ConsumerId, MessageId, Name};
 )]
 #[expect(missing_docs, reason = "the same few fields in each variant")]
 pub enum Event {
-    /// A message was routed to `queues`, which may be none, through `exchanges`. `text` is the beginning of its body.
+    /// A message was routed to `queues`, which may be none, through `exchanges`. `text` is the
+    /// beginning of its body.
     Routed {
         vhost: Name,
         message: MessageId,

@@ -1,7 +1,8 @@
 //! Reads a journal without serving it. No time passes, so nothing expires, dies or is shovelled.
 //!
-//! The contents of messages go to a scratch file that the host keeps, in blocks of about 4 KiB. The store takes a block's number
-//! for the offset of its records, so one queue is read without a pass over the whole journal.
+//! The contents of messages go to a scratch file that the host keeps, in blocks of about 4 KiB. The
+//! store takes a block's number for the offset of its records, so one queue is read without a pass
+//! over the whole journal.
 //!
 //! ```text
 //! block   (u64 message id, u32 piece, long value)*
@@ -41,7 +42,8 @@ pub struct Export {
 pub struct Waiting {
     /// Ids rise in the order of publishing.
     pub id: MessageId,
-    /// When it expires, or when a delayed message is due. A dead letter that has not left its queue has expired.
+    /// When it expires, or when a delayed message is due. A dead letter that has not left its queue
+    /// has expired.
     pub deadline: Option<Instant>,
     /// The message.
     pub message: Message,
@@ -128,7 +130,8 @@ impl Export {
         )
     }
 
-    /// The id of the topic that a queue with `x-kafka-topic` reads, or 0, and the next offset of its partitions.
+    /// The id of the topic that a queue with `x-kafka-topic` reads, or 0, and the next offset of
+    /// its partitions.
     pub fn positions(&self, queue: u64) -> Option<(u128, Vec<(i32, i64)>)> {
         let positions = &self
             .queues
@@ -165,7 +168,8 @@ impl Export {
         queue.is_some_and(|queue| queue.ready.levels().any(|level| level.get(id.0).is_some()))
     }
 
-    /// Adds a message that the journal lacks. For a queue that it lacks too, `queue` is any unused number.
+    /// Adds a message that the journal lacks. For a queue that it lacks too, `queue` is any unused
+    /// number.
     pub fn add(&mut self, queue: u64, id: MessageId, deadline: Option<Instant>, message: &Message) {
         let value = record::content(message, &mut Vec::new());
         let mut block = usize::MAX;
@@ -181,7 +185,8 @@ impl Export {
         self.added.insert((queue, id), place);
     }
 
-    /// The next messages of a queue from an id on, oldest first; none at its end. `read` gets a position and a length in the file.
+    /// The next messages of a queue from an id on, oldest first; none at its end. `read` gets a
+    /// position and a length in the file.
     pub fn messages(
         &self,
         queue: u64,

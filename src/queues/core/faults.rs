@@ -1,6 +1,8 @@
-//! Faults that a test injects. They apply where all protocols meet: in the calls that connect, publish and acknowledge.
+//! Faults that a test injects. They apply where all protocols meet: in the calls that connect,
+//! publish and acknowledge.
 //!
-//! The queues refuse the call or put it off. What happens to the client's socket is left to the server, as a `Disruption`.
+//! The queues refuse the call or put it off. What happens to the client's socket is left to the
+//! server, as a `Disruption`.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -101,7 +103,8 @@ pub struct Faults {
     pub(crate) late_acks: BTreeMap<(Instant, DeliveryId), SessionId>,
 }
 
-/// For the server and its protocols. It is a trait so that the released `Queues` gets no new methods.
+/// For the server and its protocols. It is a trait so that the released `Queues` gets no new
+/// methods.
 pub trait Faulted {
     /// The injected faults.
     fn faults(&mut self) -> &mut Faults;

@@ -77,7 +77,8 @@ impl Flow {
         self.unreported += bytes;
     }
 
-    /// The number of received bytes that were used since the last call. Those of an incomplete frame count, which has its own limit.
+    /// The number of received bytes that were used since the last call. Those of an incomplete
+    /// frame count, which has its own limit.
     pub fn take_read(&mut self) -> usize {
         if self.stall.is_some() {
             0

@@ -15,7 +15,8 @@ const UNPACKED_ONE_IN: usize = 32;
 pub(crate) trait Keyed: Clone {
     fn key(&self) -> u64;
 
-    /// The whole value as numbers that are close to those of its neighbours, if it has such a form now.
+    /// The whole value as numbers that are close to those of its neighbours, if it has such a form
+    /// now.
     fn to_words(&self) -> Option<Words> {
         None
     }
@@ -26,11 +27,12 @@ pub(crate) trait Keyed: Clone {
     }
 }
 
-/// Values in the order of their keys, in chunks. A backlog changes only at its ends, so the chunks between them are packed, to a
-/// few bytes for each value. A change unpacks its chunk for a while.
+/// Values in the order of their keys, in chunks. A backlog changes only at its ends, so the chunks
+/// between them are packed, to a few bytes for each value. A change unpacks its chunk for a while.
 #[derive(Debug, Clone)]
 pub(crate) struct IdMap<V> {
-    /// Only a sole chunk is ever empty. It stays, so that a queue of one message allocates nothing. The first is never packed.
+    /// Only a sole chunk is ever empty. It stays, so that a queue of one message allocates nothing.
+    /// The first is never packed.
     chunks: VecDeque<Chunk<V>>,
     len: usize,
     /// The chunks that were begun or unpacked since the last `pack_all`.

@@ -19,7 +19,8 @@ pub struct SessionId {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct ConsumerId(pub u64);
 
-/// A message, in all queues that it was routed to. Below 2^53. A stored message keeps it through a restart.
+/// A message, in all queues that it was routed to. Below 2^53. A stored message keeps it through a
+/// restart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct MessageId(pub u64);
 

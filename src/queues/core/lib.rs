@@ -1,7 +1,8 @@
-//! Virtual hosts, exchanges, queues and consumers, as one state machine that names no protocol and does no I/O.
+//! Virtual hosts, exchanges, queues and consumers, as one state machine that names no protocol and
+//! does no I/O.
 //!
-//! A call on `Queues` takes effect at once. What is durable also becomes records for the journal, and an `Output` that depends on
-//! records leaves only after their commit.
+//! A call on `Queues` takes effect at once. What is durable also becomes records for the journal,
+//! and an `Output` that depends on records leaves only after their commit.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]

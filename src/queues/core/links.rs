@@ -8,7 +8,8 @@ use tabmq_base::time::Instant;
 
 use crate::{ConsumerId, DeliveryId, Message, ReaderId, SessionId, Table};
 
-/// In the `extra_headers` of a link's delivery, how many earlier ones have failed, as an `I64`. Absent if none has.
+/// In the `extra_headers` of a link's delivery, how many earlier ones have failed, as an `I64`.
+/// Absent if none has.
 pub const FAILURES: &str = "x-tabmq-failures";
 
 /// Which messages a stream's consumer wants.
@@ -24,27 +25,33 @@ impl fmt::Debug for dyn MessageFilter {
     }
 }
 
-/// For a session with one consumer that goes by credit. It is a trait so that the released types get no new methods.
+/// For a session with one consumer that goes by credit. It is a trait so that the released types
+/// get no new methods.
 ///
-/// In a quorum queue, `close_session` and `disconnect` count a failure for each delivery that it holds, as RabbitMQ does when a session
-/// or a connection ends in any way. For a mere detach, requeue them first.
+/// In a quorum queue, `close_session` and `disconnect` count a failure for each delivery that it
+/// holds, as RabbitMQ does when a session or a connection ends in any way. For a mere detach,
+/// requeue them first.
 ///
-/// For direct reply-to, `consume` the queue `amq.rabbitmq.reply-to` with `no_ack`. `queue_of` then gives the name to which any
-/// session publishes replies, through the default exchange. A passive declaration of that name tells whether it still exists.
+/// For direct reply-to, `consume` the queue `amq.rabbitmq.reply-to` with `no_ack`. `queue_of` then
+/// gives the name to which any session publishes replies, through the default exchange. A passive
+/// declaration of that name tells whether it still exists.
 pub trait Links {
-    /// Exactly so many more `Output::Delivery` may come out, counting those that wait. The excess goes back as if it was never sent,
-    /// but counts as redelivered if another session has got later messages, or the queue is full. Settling returns no credit.
+    /// Exactly so many more `Output::Delivery` may come out, counting those that wait. The excess
+    /// goes back as if it was never sent, but counts as redelivered if another session has got
+    /// later messages, or the queue is full. Settling returns no credit.
     ///
-    /// The first call must precede `consume`. The consumer of a stream then needs no prefetch, and may have `no_ack`.
+    /// The first call must precede `consume`. The consumer of a stream then needs no prefetch, and
+    /// may have `no_ack`.
     fn set_credit(&mut self, session: SessionId, credit: u32);
 
-    /// Asks for one `Output::Barrier`, after all that is available within the credit. The credit stays, so call `set_credit` then.
-    /// Other barriers may overtake it.
+    /// Asks for one `Output::Barrier`, after all that is available within the credit. The credit
+    /// stays, so call `set_credit` then. Other barriers may overtake it.
     fn drain(&mut self, session: SessionId);
 
-    /// Settles deliveries by requeueing them, or with `is_undeliverable` by rejecting them. Only a quorum queue counts a failure, and
-    /// keeps the annotations that begin with `x-`, which become headers of its later deliveries and of its dead letter. Annotations
-    /// beyond the limits give a warning. The outcome `rejected` has failed and is undeliverable.
+    /// Settles deliveries by requeueing them, or with `is_undeliverable` by rejecting them. Only a
+    /// quorum queue counts a failure, and keeps the annotations that begin with `x-`, which become
+    /// headers of its later deliveries and of its dead letter. Annotations beyond the limits give a
+    /// warning. The outcome `rejected` has failed and is undeliverable.
     fn modify(
         &mut self,
         session: SessionId,
@@ -57,6 +64,7 @@ pub trait Links {
     /// Gives a stream's consumer only the messages that match. Call it before `start`.
     fn set_filter(&mut self, consumer: ConsumerId, filter: Arc<dyn MessageFilter>);
 
-    /// For the server: a reader has given all that its topic had at so many more of the `TopicRequest::Credit` for 0 records.
+    /// For the server: a reader has given all that its topic had at so many more of the
+    /// `TopicRequest::Credit` for 0 records.
     fn caught_up(&mut self, reader: ReaderId, requests: u32);
 }

@@ -1,5 +1,5 @@
-//! Known bugs of the queue server that can be switched on, one at a time, to test that the simulator finds them. Without the feature
-//! `mutations`, `mutated` is the constant `false`.
+//! Known bugs of the queue server that can be switched on, one at a time, to test that the
+//! simulator finds them. Without the feature `mutations`, `mutated` is the constant `false`.
 
 /// A known bug: what the code does wrong while it is switched on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

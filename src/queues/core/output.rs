@@ -40,7 +40,8 @@ pub struct Delivery {
     pub remaining: u64,
 }
 
-/// For a protocol. `Barrier`, `Delivery` and `Cancelled` keep their order within a session. `Confirm`s keep no order with them.
+/// For a protocol. `Barrier`, `Delivery` and `Cancelled` keep their order within a session.
+/// `Confirm`s keep no order with them.
 #[derive(Debug, Clone)]
 pub enum Output {
     /// See `Queues::barrier`.
@@ -58,7 +59,8 @@ pub enum Output {
         /// False if a queue has refused it. The others keep their copies.
         accepted: bool,
     },
-    /// The session must close with this error: an ack is overdue, or a topic has refused what it asked for.
+    /// The session must close with this error: an ack is overdue, or a topic has refused what it
+    /// asked for.
     Failed(SessionId, Error),
     /// A connection must close: an operator has asked, or its virtual host or user was deleted.
     Evicted {
@@ -107,7 +109,8 @@ pub enum StreamOffset {
     Time(Instant),
 }
 
-/// What the queues need of Kafka's topics, other than the journal. The requests for one topic must take effect in order.
+/// What the queues need of Kafka's topics, other than the journal. The requests for one topic must
+/// take effect in order.
 #[derive(Debug, Clone)]
 #[expect(
     missing_docs,
@@ -130,14 +133,15 @@ pub enum TopicRequest {
     },
     /// Get the newest list of topics, then call `set_topics` and `topic_done`.
     List { id: u64 },
-    /// Begin to read all partitions: those that `positions` gives at these offsets, the others at `from`. When these offsets are
-    /// known, call `topic_done` with the reader's number.
+    /// Begin to read all partitions: those that `positions` gives at these offsets, the others at
+    /// `from`. When these offsets are known, call `topic_done` with the reader's number.
     Open {
         reader: ReaderId,
         topic: Name,
         from: StreamOffset,
     },
-    /// The reader takes this many more records through `topic_record`. With 0, call `Links::caught_up` when it has given all that is there.
+    /// The reader takes this many more records through `topic_record`. With 0, call
+    /// `Links::caught_up` when it has given all that is there.
     Credit { reader: ReaderId, records: u32 },
     /// The reader has ended.
     Close(ReaderId),

@@ -1,4 +1,5 @@
-//! Rows of numbers in few bytes: each is the difference from the one above it, as a zigzag varint. Only memory has this form.
+//! Rows of numbers in few bytes: each is the difference from the one above it, as a zigzag varint.
+//! Only memory has this form.
 
 /// One row.
 pub(crate) type Words = [u64; 6];

@@ -13,7 +13,8 @@ pub struct Policy {
     pub priority: i64,
     /// Arguments without their `x-`.
     pub definition: Table,
-    /// Keeps the rules of 0.3.0, which stored it: today's could put its queues under other limits, and drop their messages.
+    /// Keeps the rules of 0.3.0, which stored it: today's could put its queues under other limits,
+    /// and drop their messages.
     pub(crate) has_old_rules: bool,
 }
 
@@ -148,8 +149,8 @@ impl Policy {
         keys.find(|key| !target.supports(key))
     }
 
-    /// True if 0.3.0 gave a queue other settings from this policy. It skipped no policy, and let `x-overflow` win. A stream
-    /// uses a policy only to create its topic.
+    /// True if 0.3.0 gave a queue other settings from this policy. It skipped no policy, and let
+    /// `x-overflow` win. A stream uses a policy only to create its topic.
     pub(crate) fn differed_for(&self, target: Target, arguments: &Table) -> bool {
         let overflows = arguments
             .get("x-overflow")
@@ -159,8 +160,8 @@ impl Policy {
             || target == Target::Quorum && overrides
     }
 
-    /// The policy that applies to a queue or exchange, of those of its virtual host. A queue skips a policy that has a key of
-    /// another queue type.
+    /// The policy that applies to a queue or exchange, of those of its virtual host. A queue skips
+    /// a policy that has a key of another queue type.
     pub fn choose<'a>(
         policies: impl IntoIterator<Item = (&'a Name, &'a Policy), IntoIter: DoubleEndedIterator>,
         target: Target,
@@ -196,7 +197,8 @@ fn is_valid(key: &str, value: &Value) -> Option<bool> {
         "overflow" => one_of(&["drop-head", "reject-publish", "reject-publish-dlx"]),
         "dead-letter-strategy" => one_of(&["at-most-once", "at-least-once"]),
         "max-age" => value.as_str().and_then(crate::age::parse).is_some(),
-        // These concern RabbitMQ's own storage and cluster. They are accepted so that its definitions load; see `audit`.
+        // These concern RabbitMQ's own storage and cluster. They are accepted so that its
+        // definitions load; see `audit`.
         "queue-mode"
         | "queue-version"
         | "queue-master-locator"

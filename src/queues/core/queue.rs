@@ -27,7 +27,8 @@ pub(crate) enum Role {
     Plain,
     /// The queue of one session's direct replies. Only the default exchange finds it.
     Reply,
-    /// The messages that wait in the delayed exchange of this name, by due time. No virtual host lists it.
+    /// The messages that wait in the delayed exchange of this name, by due time. No virtual host
+    /// lists it.
     Delay(BTreeSet<(Instant, MessageId)>),
     /// A stream. It has no entries.
     Stream {
@@ -39,7 +40,8 @@ pub(crate) enum Role {
     },
 }
 
-/// An entry that has left its queue, and is still to be routed on. Until then the journal has it in its queue.
+/// An entry that has left its queue, and is still to be routed on. Until then the journal has it in
+/// its queue.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Leaving {
     pub entry: Entry,
@@ -75,7 +77,8 @@ pub(crate) struct Source {
 /// How far a queue has taken the records of its `x-kafka-topic`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Positions {
-    /// The topic in which the offsets hold; 0 if that is not known. A topic that is created again has another id.
+    /// The topic in which the offsets hold; 0 if that is not known. A topic that is created again
+    /// has another id.
     pub topic_id: u128,
     /// The next offset of each partition from which a record was taken.
     pub offsets: SortedMap<i32, i64>,
@@ -122,7 +125,8 @@ impl Selection {
     }
 }
 
-/// The client that has last cancelled a consumer or called `get`. `drained` expects that it may come back.
+/// The client that has last cancelled a consumer or called `get`. `drained` expects that it may
+/// come back.
 #[derive(Debug, Clone)]
 pub(crate) struct LastReader {
     pub client: Arc<Client>,
@@ -158,14 +162,16 @@ pub(crate) struct Queue {
     pub removed_while_held: BTreeSet<MessageId>,
     pub leaving: VecDeque<Leaving>,
     pub dead: DeadLetters,
-    /// The dead letters that wait for room here: the bytes of each body, and the queue that holds it.
+    /// The dead letters that wait for room here: the bytes of each body, and the queue that holds
+    /// it.
     pub awaited_by: BTreeSet<(u32, QueueId)>,
     /// The sessions that are told of its deletion. Some may have closed.
     pub watchers: Vec<SessionId>,
 
     /// Oldest first.
     pub consumers: BTreeSet<ConsumerId>,
-    /// The consumers that may have room, by priority and in the order of their turns. No list is empty.
+    /// The consumers that may have room, by priority and in the order of their turns. No list is
+    /// empty.
     pub turns: BTreeMap<i64, VecDeque<ConsumerId>>,
     pub has_exclusive_consumer: bool,
     pub selection: Selection,
@@ -180,7 +186,8 @@ pub(crate) struct Queue {
     /// True from an injected fault that has cut a consumer off, until the next one comes.
     pub expects_consumer: bool,
     pub last_reader: Option<Box<LastReader>>,
-    /// For jobs, where the search for the next one begins on a full disk. They take turns, because one that fails can't be moved away.
+    /// For jobs, where the search for the next one begins on a full disk. They take turns, because
+    /// one that fails can't be moved away.
     pub next_job: Option<u64>,
     pub job_pause: Option<Box<crate::JobPause>>,
     pub counters: Counters,
@@ -293,15 +300,17 @@ impl Queue {
         }
     }
 
-    /// The most redeliveries of a held entry. One that has passed the default limit under RabbitMQ 3's rules stays without a limit,
-    /// or its first return after a change of version would drop it.
+    /// The most redeliveries of a held entry. One that has passed the default limit under RabbitMQ
+    /// 3's rules stays without a limit, or its first return after a change of version would drop
+    /// it.
     pub fn delivery_limit(&self, entry: &Entry) -> Option<u64> {
         self.settings
             .delivery_limit
             .filter(|limit| self.sets_delivery_limit || u64::from(entry.returns) <= *limit)
     }
 
-    /// The messages and bytes that count towards the length limits: the ready ones, and the dead letters that it holds.
+    /// The messages and bytes that count towards the length limits: the ready ones, and the dead
+    /// letters that it holds.
     pub fn length(&self) -> (u64, u64) {
         (
             self.ready.len() + self.dead.count(),
@@ -351,7 +360,8 @@ impl Queue {
         self.ready.insert(entry);
     }
 
-    /// Takes the next entry whose deadline has passed: a delayed message, or the head if it has expired.
+    /// Takes the next entry whose deadline has passed: a delayed message, or the head if it has
+    /// expired.
     pub fn pop_overdue(&mut self, date: Instant) -> Option<Entry> {
         let (_, level, message) = self.next_deadline().filter(|(at, ..)| *at <= date)?;
         if let Role::Delay(due) = &mut self.role {
@@ -412,7 +422,8 @@ impl Queue {
         Some(entry)
     }
 
-    /// Puts a consumer behind those of its priority, but before those that own more groups, so that new groups spread evenly.
+    /// Puts a consumer behind those of its priority, but before those that own more groups, so that
+    /// new groups spread evenly.
     pub fn add_turn(&mut self, priority: i64, consumer: ConsumerId) {
         let (turns, groups) = (
             self.turns.entry(priority).or_default(),

@@ -15,7 +15,8 @@ pub(crate) struct Ready {
     levels: SortedMap<u8, IdMap<Entry>>,
     len: u64,
     bytes: u64,
-    /// In a quorum queue the lower level gets every third turn. This counts the higher one's turns in a row.
+    /// In a quorum queue the lower level gets every third turn. This counts the higher one's turns
+    /// in a row.
     high_turns: Option<u8>,
     /// The entries that have gone to the back of level 0. The journal does not store that position.
     back: IdMap<Entry>,
@@ -60,7 +61,8 @@ impl Ready {
         self.levels.entry(entry.level).or_default().insert(entry);
     }
 
-    /// Moves an entry to the back of the lowest level. `newest` is above the ids of all entries, and below those to come.
+    /// Moves an entry to the back of the lowest level. `newest` is above the ids of all entries,
+    /// and below those to come.
     pub fn move_to_back(&mut self, entry: &Entry, newest: MessageId) {
         if let Some(entry) = self
             .levels

@@ -31,7 +31,8 @@ impl ExchangeKind {
     }
 }
 
-/// See the file's head. Two bindings are the same if destination, key and arguments are, whatever the arguments' order.
+/// See the file's head. Two bindings are the same if destination, key and arguments are, whatever
+/// the arguments' order.
 #[derive(Debug, Clone)]
 pub struct Bindings {
     kind: ExchangeKind,
@@ -128,7 +129,8 @@ impl Bindings {
         self.by_key.values().flatten()
     }
 
-    /// Calls `found` once with each binding that a message matches, by its key or one of `more`. Several may have the same destination.
+    /// Calls `found` once with each binding that a message matches, by its key or one of `more`.
+    /// Several may have the same destination.
     pub fn matches<'a, 'k>(
         &'a self,
         key: &'k [u8],
@@ -184,8 +186,8 @@ impl Bindings {
 }
 
 impl Node {
-    /// The nodes in which a key's words end. All paths advance together, since trying one after the other takes exponential time
-    /// for `#.#.#`.
+    /// The nodes in which a key's words end. All paths advance together, since trying one after the
+    /// other takes exponential time for `#.#.#`.
     fn reach(&self, key: &[u8]) -> Vec<&Node> {
         let (mut now, mut then) = (Vec::new(), Vec::new());
         self.enter(&mut now);

@@ -1,4 +1,5 @@
-//! What lets a consumer take the first message that it may have: how far it has looked, and who owns each group.
+//! What lets a consumer take the first message that it may have: how far it has looked, and who
+//! owns each group.
 
 use std::sync::Arc;
 
@@ -10,15 +11,19 @@ use crate::entry::Entry;
 use crate::mutation::{Mutation, mutated};
 use crate::{ConsumerId, MessageId};
 
-/// A consumer remembers this many entries that have come back behind it. With more it goes back to the first.
+/// A consumer remembers this many entries that have come back behind it. With more it goes back to
+/// the first.
 const AGAIN_MAX: usize = 10_000;
-/// The most groups of a queue that have an owner. With more, the half that was used longest ago is free again.
+/// The most groups of a queue that have an owner. With more, the half that was used longest ago is
+/// free again.
 const GROUPS_MAX: usize = 100_000;
-/// A selector that has refused this many entries in a row gives way to other consumers: it waits `PAUSE` after each `PAUSE_EVERY` more.
+/// A selector that has refused this many entries in a row gives way to other consumers: it waits
+/// `PAUSE` after each `PAUSE_EVERY` more.
 const LONG_SEARCH: u32 = 4096;
 const PAUSE_EVERY: u32 = 64;
 const PAUSE: Duration = Duration::from_millis(4);
-/// For so long after a delivery the others count as busy, since they may be waiting for a read of the journal.
+/// For so long after a delivery the others count as busy, since they may be waiting for a read of
+/// the journal.
 const BUSY: Duration = Duration::from_millis(250);
 
 /// One consumer's place in its queue. It passes over each entry once.
@@ -61,7 +66,8 @@ impl Search {
         }
     }
 
-    /// Passes over an entry that the selector refuses. `delivered_at`: the last delivery to any consumer.
+    /// Passes over an entry that the selector refuses. `delivered_at`: the last delivery to any
+    /// consumer.
     pub fn pass_refused(&mut self, entry: &Entry, now: Instant, delivered_at: Instant) {
         self.pass(entry.level, entry.message.0);
         self.refused = self.refused.saturating_add(1);
@@ -147,7 +153,8 @@ impl Groups {
         mutated(Mutation::GroupsIgnored)
     }
 
-    /// A consumer takes an entry that `allow` has let it. `takes_all`: no earlier entry of the group can still be ready.
+    /// A consumer takes an entry that `allow` has let it. `takes_all`: no earlier entry of the
+    /// group can still be ready.
     pub fn take(&mut self, owner: ConsumerId, entry: &Entry, takes_all: bool) -> Taken {
         let (key, id) = (entry.group >> 1, entry.message);
         if key == 0 {

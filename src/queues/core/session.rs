@@ -21,7 +21,8 @@ use crate::{
 
 /// The beginning of the tags of the page's consumers, which match what they get with the trace.
 const PAGE_TAG: &str = "tabmq-page.";
-/// Dispatch of a backlog pauses while a session has this many outputs, or this many bytes of bodies in them.
+/// Dispatch of a backlog pauses while a session has this many outputs, or this many bytes of bodies
+/// in them.
 const RUN_AHEAD: (usize, u64) = (256, 1 << 20);
 
 #[derive(Debug, Clone)]
@@ -182,7 +183,8 @@ pub(crate) struct Link {
     pub drains: u32,
     /// The drains for which the reader of its stream has not caught up.
     pub unanswered: u32,
-    /// Those of its stream that wait for credit or for the filter. A reader's credit can't be taken back.
+    /// Those of its stream that wait for credit or for the filter. A reader's credit can't be taken
+    /// back.
     pub records: VecDeque<Outgoing>,
     pub filter: Option<Arc<dyn MessageFilter>>,
     /// True while the filter waits for the clock to move.
@@ -195,7 +197,8 @@ pub(crate) struct Session {
     pub serial: u64,
     pub client: Arc<Client>,
     pub is_writable: bool,
-    /// True once a fault is to close its connection. Its deliveries stay, since its client would never get them.
+    /// True once a fault is to close its connection. Its deliveries stay, since its client would
+    /// never get them.
     pub is_cut: bool,
     pub consumers: BTreeSet<ConsumerId>,
     pub reply_queue: Option<Name>,
@@ -207,7 +210,8 @@ pub(crate) struct Session {
     pub credit: Option<i64>,
     pub link: Option<Box<Link>>,
     pub description: Option<Box<LinkDescription>>,
-    /// True for `tabmq/jobs`: its acks have no deadline, and its redeliveries are counted in the journal.
+    /// True for `tabmq/jobs`: its acks have no deadline, and its redeliveries are counted in the
+    /// journal.
     pub runs_jobs: bool,
     /// True while its worker is silent. It gets no jobs then, because its tab may be paused.
     pub is_silent: bool,
@@ -222,7 +226,8 @@ pub(crate) struct Session {
     pub is_listed: bool,
     /// Queues that wait for its outputs to leave.
     pub stalled: BTreeSet<QueueId>,
-    /// Consumers that have room, but are passed over because of the session. The one that was served longest ago comes first.
+    /// Consumers that have room, but are passed over because of the session. The one that was
+    /// served longest ago comes first.
     pub passed_over: BTreeSet<(u64, ConsumerId)>,
     /// What it has declared, bound, purged or deleted.
     pub defined: Mark,
@@ -281,7 +286,8 @@ impl Session {
         }
     }
 
-    /// If the next output is a barrier whose other waits have ended, makes it wait for the records that these have led to.
+    /// If the next output is a barrier whose other waits have ended, makes it wait for the records
+    /// that these have led to.
     pub fn advance_barrier(&mut self) {
         let Some(Pending::Barrier {
             mark,

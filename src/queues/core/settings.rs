@@ -22,8 +22,9 @@ pub enum Overflow {
     RejectPublishDlx,
 }
 
-/// The settings of a queue. Of a limit in both the arguments and the policy the lower counts; of anything else, the argument.
-/// As in RabbitMQ, the policy wins for a quorum queue's overflow and for a stream's retention.
+/// The settings of a queue. Of a limit in both the arguments and the policy the lower counts; of
+/// anything else, the argument. As in RabbitMQ, the policy wins for a quorum queue's overflow and
+/// for a stream's retention.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct QueueSettings {
     /// `x-queue-type`.
@@ -101,7 +102,8 @@ impl QueueSettings {
         }
     }
 
-    /// Refuses a second declaration that differs from the first. The caller checks who owns an exclusive queue.
+    /// Refuses a second declaration that differs from the first. The caller checks who owns an
+    /// exclusive queue.
     pub fn check_equivalent(
         queue: Resource,
         current: &QueueSpec,
@@ -244,9 +246,11 @@ pub(crate) fn routing_type(spec: &ExchangeSpec) -> &str {
 /// The settings of an exchange.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExchangeSettings {
-    /// How it routes. `Fanout` for the types of RabbitMQ's plugins, such as `x-consistent-hash`, which choose among all bindings.
+    /// How it routes. `Fanout` for the types of RabbitMQ's plugins, such as `x-consistent-hash`,
+    /// which choose among all bindings.
     pub kind: ExchangeKind,
-    /// True for the type `x-delayed-message`, which holds a message back for the ms of its header `x-delay`.
+    /// True for the type `x-delayed-message`, which holds a message back for the ms of its header
+    /// `x-delay`.
     pub is_delayed: bool,
     /// `alternate-exchange`: it gets what matches no binding.
     pub alternate: Option<Name>,

@@ -129,7 +129,8 @@ pub(crate) struct Agenda {
     pub dirty: VecDeque<QueueId>,
     /// Queues whose dead letters, due messages or selectors wait for the clock to move.
     pub deferred: VecDeque<QueueId>,
-    /// The copies of such messages that were made since it last moved, and the entries that were passed over.
+    /// The copies of such messages that were made since it last moved, and the entries that were
+    /// passed over.
     pub routed_on: usize,
     /// The number of all deliveries, whether they have left or not.
     pub dispatched: u64,
@@ -148,7 +149,8 @@ pub(crate) struct Agenda {
     pub outputs: VecDeque<Output>,
     /// Those that wait for nothing.
     pub due_confirms: VecDeque<Confirm>,
-    /// Those that wait for a commit. One that has waited for a stream may stand behind a later mark.
+    /// Those that wait for a commit. One that has waited for a stream may stand behind a later
+    /// mark.
     pub confirms: VecDeque<Confirm>,
     pub syncs: VecDeque<(Mark, SessionId)>,
     pub timers: BTreeSet<(Instant, Timer)>,
@@ -186,8 +188,8 @@ impl Agenda {
         }
     }
 
-    /// Moves a timer from `set_for` to `at` if that is earlier. A timer that fires too early is set again then, which is cheaper
-    /// than moving it for each message.
+    /// Moves a timer from `set_for` to `at` if that is earlier. A timer that fires too early is set
+    /// again then, which is cheaper than moving it for each message.
     pub fn advance_timer(&mut self, timer: Timer, set_for: &mut Instant, at: Instant) {
         if at < *set_for {
             self.timers.remove(&(std::mem::replace(set_for, at), timer));
@@ -231,14 +233,16 @@ pub(crate) struct Topics {
     pub known: SortedMap<Name, u64>,
     /// `Some` if the queues are separate from Kafka. See `Separation::kept_topics`.
     pub kept: Option<tabmq_base::sorted::SortedSet<Name>>,
-    /// True while dead letters and shovels wait for the first list after loading, because some may be for a topic.
+    /// True while dead letters and shovels wait for the first list after loading, because some may
+    /// be for a topic.
     pub is_listing: bool,
     pub requests: VecDeque<TopicRequest>,
     /// The requests without an answer, each with the session that waits for it.
     pub open: BTreeMap<u64, (Purpose, Option<SessionId>)>,
     pub appending: BTreeMap<MessageId, Appending>,
     pub appending_bytes: usize,
-    /// The readers of queues with `x-kafka-topic`. That of a stream's consumer has the consumer's number.
+    /// The readers of queues with `x-kafka-topic`. That of a stream's consumer has the consumer's
+    /// number.
     pub sources: SortedMap<ReaderId, QueueId>,
 }
 

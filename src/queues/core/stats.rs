@@ -1,16 +1,19 @@
 //! Counts, their recent history, and rates.
 //!
-//! Counting is an increment. The first `tick` of each 5 s interval notes what has changed since the last sample. Nothing changes
-//! between two ticks, so the samples are exact although no timer wakes an idle server.
+//! Counting is an increment. The first `tick` of each 5 s interval notes what has changed since the
+//! last sample. Nothing changes between two ticks, so the samples are exact although no timer wakes
+//! an idle server.
 
 use std::collections::VecDeque;
 use std::ops::{Index, IndexMut};
 
 use tabmq_base::time::{Duration, Instant};
 
-/// The time between two samples, as RabbitMQ's `collect_statistics_interval`. Samples are taken at its multiples.
+/// The time between two samples, as RabbitMQ's `collect_statistics_interval`. Samples are taken at
+/// its multiples.
 pub const SAMPLE_INTERVAL_MS: u64 = 5000;
-/// The most changes that one meter remembers: at least ten intervals, and more if few of its counts change.
+/// The most changes that one meter remembers: at least ten intervals, and more if few of its counts
+/// change.
 const CHANGES_MAX: usize = 128;
 const STATS: usize = Stat::QueueDeleted as usize + 1;
 

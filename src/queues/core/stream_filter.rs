@@ -1,4 +1,5 @@
-//! Which messages a stream's consumer wants. RabbitMQ filters whole chunks with a Bloom filter; this filter is exact.
+//! Which messages a stream's consumer wants. RabbitMQ filters whole chunks with a Bloom filter;
+//! this filter is exact.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! Where the steps of messages go: into the events while tracing is on, and into the recording while that is on.
+//! Where the steps of messages go: into the events while tracing is on, and into the recording
+//! while that is on.
 
 use std::collections::VecDeque;
 
@@ -20,7 +21,8 @@ impl Trace {
         self.is_on || self.recording.is_some()
     }
 
-    /// A message goes nowhere. A drop that no client has asked for is told while tracing is off too, for the host's log.
+    /// A message goes nowhere. A drop that no client has asked for is told while tracing is off
+    /// too, for the host's log.
     pub fn dropped(&mut self, queue: &Queue, message: MessageId, reason: DropReason) {
         self.record(queue, message, StepKind::Dropped(reason));
         let is_fault = matches!(

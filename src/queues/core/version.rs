@@ -1,6 +1,7 @@
 //! The releases of RabbitMQ that the server can follow, and the rules in which they differ.
 //!
-//! The version is not stored. Each rule therefore has to cope with messages that another version has accepted.
+//! The version is not stored. Each rule therefore has to cope with messages that another version
+//! has accepted.
 
 use crate::Queues;
 
@@ -51,7 +52,8 @@ impl RabbitMqVersion {
         }
     }
 
-    /// True if a quorum queue has a delivery limit although neither its arguments nor its policy set one.
+    /// True if a quorum queue has a delivery limit although neither its arguments nor its policy
+    /// set one.
     pub(crate) fn has_default_delivery_limit(self) -> bool {
         self >= Self::V4_0
     }

@@ -1,4 +1,5 @@
-//! A virtual host: the names of its queues, its exchanges and bindings, and the way of a message through them.
+//! A virtual host: the names of its queues, its exchanges and bindings, and the way of a message
+//! through them.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Duration;
@@ -124,8 +125,8 @@ impl Vhost {
         }
     }
 
-    /// Follows a message from this exchange on. Each exchange is passed once, so cycles end. With `has_one_key`, `CC` and `BCC`
-    /// don't count.
+    /// Follows a message from this exchange on. Each exchange is passed once, so cycles end. With
+    /// `has_one_key`, `CC` and `BCC` don't count.
     pub fn route(
         &self,
         first: &Name,
@@ -228,7 +229,8 @@ fn keys(message: &Message) -> impl Iterator<Item = &[u8]> {
     std::iter::once(&message.routing_key[..]).chain(more)
 }
 
-/// How long a delayed exchange holds a message back: its `x-delay`, if that is from 1 to 2^32 - 1 ms.
+/// How long a delayed exchange holds a message back: its `x-delay`, if that is from 1 to 2^32 - 1
+/// ms.
 pub(crate) fn delay(message: &Message) -> Option<Duration> {
     let value = message.header("x-delay")?;
     let ms = value.as_integer().or_else(|| value.as_str()?.parse().ok());

@@ -91,7 +91,8 @@ pub struct EntryView {
     pub holder: Option<ConnectionId>,
     /// The protocol's flag, which each stored message has after a restart.
     pub redelivered: bool,
-    /// True if a client has certainly had it before. Only a quorum queue remembers that through a restart.
+    /// True if a client has certainly had it before. Only a quorum queue remembers that through a
+    /// restart.
     pub was_delivered: bool,
     /// When its time to live ends.
     pub expires_at: Option<Instant>,

@@ -1,4 +1,5 @@
-//! What all clients share: client ids, temporary destinations, and the consumers for wildcards and advisories.
+//! What all clients share: client ids, temporary destinations, and the consumers for wildcards and
+//! advisories.
 
 use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -43,7 +44,8 @@ pub struct Broker {
 }
 
 impl Broker {
-    /// Acts on what has happened to destinations. True if anything has, so that the queues may have new outputs.
+    /// Acts on what has happened to destinations. True if anything has, so that the queues may have
+    /// new outputs.
     pub fn serve(&mut self, queues: &mut Queues) -> bool {
         let mut has_served = false;
         while self.has_had_members
@@ -169,7 +171,8 @@ impl Broker {
         self.counts.contains_key(destination)
     }
 
-    /// Tells a new subscription to advisories, which has this queue, of the destinations and consumers that are there.
+    /// Tells a new subscription to advisories, which has this queue, of the destinations and
+    /// consumers that are there.
     pub(crate) fn replay(&self, topics: &[&Address], queue: &str, queues: &mut Queues) {
         let is_wanted =
             |advisory: &Advisory| topics.iter().any(|topic| topic.matches(&advisory.topic));
@@ -197,7 +200,8 @@ impl Broker {
                 .iter()
                 .map(|it| Advisory::of_destination(it, true)),
         );
-        // Each Java client asks for the temporary destinations, which must not cost a look at all consumers.
+        // Each Java client asks for the temporary destinations, which must not cost a look at all
+        // consumers.
         if topics
             .iter()
             .any(|topic| topic.is_pattern() || topic.name.contains(".Consumer."))

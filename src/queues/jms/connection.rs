@@ -48,7 +48,8 @@ pub struct Connection {
     has_received: bool,
 }
 
-/// Call it when a reset has deleted all messages. It is no method, so that the released `Connection` gets none.
+/// Call it when a reset has deleted all messages. It is no method, so that the released
+/// `Connection` gets none.
 pub fn messages_deleted(connection: &mut Connection, context: &mut Context) {
     connection.client.free_prefetch(context);
 }
@@ -129,7 +130,8 @@ impl Connection {
         self.resume(context);
     }
 
-    /// The socket is closed. What the client has sent still takes effect, also while blocked, since it need not wait for answers.
+    /// The socket is closed. What the client has sent still takes effect, also while blocked, since
+    /// it need not wait for answers.
     pub fn end(&mut self, context: &mut Context) {
         self.link.is_blocked = false;
         while self.link.is_open()
@@ -164,12 +166,14 @@ impl Connection {
         self.link.take_output(self.flow.now)
     }
 
-    /// The number of received bytes that were used since the last call. Those of an incomplete frame count, which has its own limit.
+    /// The number of received bytes that were used since the last call. Those of an incomplete
+    /// frame count, which has its own limit.
     pub fn take_read(&mut self) -> usize {
         self.flow.take_read()
     }
 
-    /// True if the socket is to be closed after `take_bytes`. The server then calls `end` and `Queues::disconnect`.
+    /// True if the socket is to be closed after `take_bytes`. The server then calls `end` and
+    /// `Queues::disconnect`.
     pub fn is_closed(&self) -> bool {
         self.link.is_closed()
     }

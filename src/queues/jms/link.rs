@@ -80,7 +80,8 @@ impl Link {
         frame
     }
 
-    /// Sets after which silence the server sends a heartbeat, and after which one of the client it closes. Zero: never.
+    /// Sets after which silence the server sends a heartbeat, and after which one of the client it
+    /// closes. Zero: never.
     pub fn set_heartbeats(&mut self, beat_after: Duration, silence_max: Duration) {
         self.beat_after = (!beat_after.is_zero()).then(|| beat_after.max(HEARTBEAT_MIN));
         self.silence_max = (!silence_max.is_zero()).then(|| silence_max.max(2 * HEARTBEAT_MIN));

@@ -1,4 +1,5 @@
-//! A message as JMS has it, and its conversion to the one form of the queues. `tabmq_queues::jms::fields` has the mapping.
+//! A message as JMS has it, and its conversion to the one form of the queues.
+//! `tabmq_queues::jms::fields` has the mapping.
 
 use bytes::Bytes;
 use tabmq_queues::amqp1::is_hidden;

@@ -1,4 +1,5 @@
-//! The last message of each producer that may reconnect, so that a send that it repeats is dropped. Only memory has this.
+//! The last message of each producer that may reconnect, so that a send that it repeats is dropped.
+//! Only memory has this.
 
 use bytes::Bytes;
 use tabmq_base::sorted::SortedMap;

@@ -1,7 +1,8 @@
 //! The RabbitMQ-compatible management API, without HTTP's framing: requests in, JSON out.
 //!
-//! A request that only reads is answered at once, with exact counts. One that changes something is answered after the commit.
-//! `routes.rs` lists the endpoints. Statuses, fields and errors are those of RabbitMQ 4.2.
+//! A request that only reads is answered at once, with exact counts. One that changes something is
+//! answered after the commit. `routes.rs` lists the endpoints. Statuses, fields and errors are
+//! those of RabbitMQ 4.2.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
@@ -203,7 +204,8 @@ fn session_of(connection: ConnectionId) -> SessionId {
     }
 }
 
-/// The session that only waits for the commit, so that its barrier is not taken for one of the work.
+/// The session that only waits for the commit, so that its barrier is not taken for one of the
+/// work.
 fn commit_of(connection: ConnectionId) -> SessionId {
     SessionId {
         connection,

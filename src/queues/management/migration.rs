@@ -1,4 +1,5 @@
-//! The JSON of a journal that is exported to RabbitMQ. `www/sdk/node/migrate/rabbitmq/definitions.js` reads it.
+//! The JSON of a journal that is exported to RabbitMQ.
+//! `www/sdk/node/migrate/rabbitmq/definitions.js` reads it.
 
 use serde_json::{Value as Json, json};
 use tabmq_base::sorted::SortedSet;
@@ -10,7 +11,8 @@ use crate::messages::exact;
 use crate::request::json::{Fields, merged};
 use crate::resources::{accounts, bindings, parameters, topology};
 
-/// The definitions as the API exports them, with ids and positions. The arguments keep their types, as in `messages/exact.rs`.
+/// The definitions as the API exports them, with ids and positions. The arguments keep their types,
+/// as in `messages/exact.rs`.
 pub fn exported_definitions(export: &Export) -> String {
     let all = export.queues();
     json!({

@@ -1,4 +1,5 @@
-//! What each command of a client does. A function reads the fields first: its outer error ends the connection.
+//! What each command of a client does. A function reads the fields first: its outer error ends the
+//! connection.
 
 use bytes::Bytes;
 use tabmq_base::time::Duration;
@@ -208,7 +209,8 @@ impl OpenWire {
             Some((number, first.min(last)..=first.max(last)))
         });
         let Some((number, sequences)) = found else {
-            // It is from before a reconnect. The message comes again, so what was made of it must not be committed.
+            // It is from before a reconnect. The message comes again, so what was made of it must
+            // not be committed.
             let error = Error::new("Unmatched acknowledge: the message has gone back to its queue");
             transaction.inspect(|name| client.fail_transaction(name, &error));
             return Ok(Ok(()));

@@ -14,7 +14,8 @@ const VERSIONS: (i32, i32) = (10, 12);
 const SILENCE_MS_MAX: i64 = 30_000;
 const SILENCE: &str = "MaxInactivityDuration";
 
-/// Reads the client's WireFormatInfo after its type. Returns the longest silence of either side; zero for any.
+/// Reads the client's WireFormatInfo after its type. Returns the longest silence of either side;
+/// zero for any.
 pub(crate) fn read_offer(from: &mut Reader) -> Result<Duration, Broken> {
     if from.raw(MAGIC.len())? != MAGIC {
         return Err(Broken("This is not OpenWire"));

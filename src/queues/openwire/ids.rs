@@ -18,7 +18,8 @@ pub(crate) struct Id {
 }
 
 impl Id {
-    /// The fields of an object of this type. A session's id has no value, and a connection's no session.
+    /// The fields of an object of this type. A session's id has no value, and a connection's no
+    /// session.
     pub fn read_fields(from: &mut Reader, kind: u8) -> Result<Self, Broken> {
         let connection = from.string()?.filter(|id| id.len() <= CONNECTION_BYTES_MAX);
         let connection = connection.ok_or(Broken(
@@ -118,7 +119,8 @@ impl MessageId {
     }
 }
 
-/// The producer and the number in a JMSMessageID of ActiveMQ's form, if printing them gives the same text.
+/// The producer and the number in a JMSMessageID of ActiveMQ's form, if printing them gives the
+/// same text.
 pub(crate) fn parse_message_id(id: &Bytes) -> Option<(Id, i64)> {
     let text = std::str::from_utf8(id)
         .ok()

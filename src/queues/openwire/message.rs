@@ -95,7 +95,8 @@ fn read_body(
     is_compressed: bool,
 ) -> Result<(BodyKind, Bytes), Error> {
     let content = match content.filter(|content| !content.is_empty()) {
-        // These have their length before them. The client deflates its whole buffer, which is longer.
+        // These have their length before them. The client deflates its whole buffer, which is
+        // longer.
         Some(content) if is_compressed && kind == types::BYTES_MESSAGE => {
             let (length, deflated) = content.split_first_chunk().ok_or_else(damaged)?;
             Some(inflate(deflated, u32::from_be_bytes(*length).into())?)

@@ -1,5 +1,5 @@
-//! Maps of values: an i32 count, and for each a string without its "present", a type, and the value. A stream is a series of
-//! types and values.
+//! Maps of values: an i32 count, and for each a string without its "present", a type, and the
+//! value. A stream is a series of types and values.
 
 use bytes::{Buf, BufMut, Bytes};
 use tabmq_queues::jms::fields;
@@ -36,7 +36,8 @@ enum Place {
     Body(usize),
 }
 
-/// The body of a map message as a table, or that of a stream message as an array. A char is a `U16`.
+/// The body of a map message as a table, or that of a stream message as an array. A char is a
+/// `U16`.
 pub fn read_body(body: Bytes, is_map: bool) -> Result<Value, Broken> {
     let (from, place, mut values) = (&mut Reader(body), &mut Place::Body(0), Vec::new());
     if is_map {

@@ -1,4 +1,5 @@
-//! Java's modified UTF-8, which has two bytes for zero, and two surrogates of three bytes for a character above U+FFFF.
+//! Java's modified UTF-8, which has two bytes for zero, and two surrogates of three bytes for a
+//! character above U+FFFF.
 
 use std::borrow::Cow;
 

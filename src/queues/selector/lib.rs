@@ -1,7 +1,8 @@
-//! JMS message selectors, with the grammar and the conversions of ActiveMQ Classic. `sql` is a second dialect, for
-//! the filters of AMQP 1.0.
+//! JMS message selectors, with the grammar and the conversions of ActiveMQ Classic. `sql` is a
+//! second dialect, for the filters of AMQP 1.0.
 //!
-//! Where ActiveMQ throws an exception for a message, as for `n * 2` with a string, the value is unknown here.
+//! Where ActiveMQ throws an exception for a message, as for `n * 2` with a string, the value is
+//! unknown here.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
@@ -21,7 +22,8 @@ pub use operand::Operand;
 use evaluate::Evaluation;
 use expression::Expression;
 
-/// With this before a selector, a string that is compared with a number or a boolean is converted to that type.
+/// With this before a selector, a string that is compared with a number or a boolean is converted
+/// to that type.
 pub const CONVERTING: &str = "convert_string_expressions:";
 /// The most bytes of a selector.
 pub const BYTES_MAX: usize = 64 << 10;
@@ -43,7 +45,8 @@ pub struct Selector {
 }
 
 impl Selector {
-    /// Parses a selector, which may begin with `CONVERTING`. `None` for a blank one, which selects all.
+    /// Parses a selector, which may begin with `CONVERTING`. `None` for a blank one, which selects
+    /// all.
     pub fn parse(text: &str) -> Result<Option<Self>, Invalid> {
         let source = text.strip_prefix(CONVERTING).unwrap_or(text);
         if source.len() > BYTES_MAX {
@@ -69,7 +72,8 @@ impl Selector {
         &self.text
     }
 
-    /// True if the condition is true, not false or unknown. `field` gives the value of a name. The work is added to `steps`.
+    /// True if the condition is true, not false or unknown. `field` gives the value of a name. The
+    /// work is added to `steps`.
     pub fn matches<'a>(&'a self, field: &dyn Fn(&str) -> Operand<'a>, steps: &mut usize) -> bool {
         let mut evaluation = Evaluation {
             field,

@@ -15,7 +15,8 @@ enum Piece {
 pub(crate) struct Pattern(Vec<Piece>);
 
 impl Pattern {
-    /// Without `escapes_all`, the escape is an ordinary character before anything but `_`, `%` and itself.
+    /// Without `escapes_all`, the escape is an ordinary character before anything but `_`, `%` and
+    /// itself.
     pub fn new(text: &str, escape: Option<char>, escapes_all: bool) -> Self {
         let (mut pieces, mut chars) = (Vec::new(), text.chars().peekable());
         while let Some(next) = chars.next() {

@@ -1,5 +1,6 @@
-//! The grammar, from the loosest operators to the tightest: `OR`; `AND`; `=`, `<>` and `IS NULL`; the other comparisons, `LIKE`,
-//! `BETWEEN` and `IN`; `+` and `-`; `*`, `/` and `%`; signs and `NOT`. So `NOT a = b` is `(NOT a) = b`, as in ActiveMQ.
+//! The grammar, from the loosest operators to the tightest: `OR`; `AND`; `=`, `<>` and `IS NULL`;
+//! the other comparisons, `LIKE`, `BETWEEN` and `IN`; `+` and `-`; `*`, `/` and `%`; signs and
+//! `NOT`. So `NOT a = b` is `(NOT a) = b`, as in ActiveMQ.
 
 use std::cmp::Ordering;
 

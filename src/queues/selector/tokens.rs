@@ -100,7 +100,8 @@ pub(crate) fn count(bytes: &[u8], is_wanted: impl Fn(&u8) -> bool) -> usize {
     bytes.iter().take_while(|byte| is_wanted(byte)).count()
 }
 
-/// The text from the second character to `quote`, which stands for itself if it is doubled, and the length with both ends.
+/// The text from the second character to `quote`, which stands for itself if it is doubled, and the
+/// length with both ends.
 pub(crate) fn quoted(text: &str, quote: char) -> Option<(String, usize)> {
     let (mut value, mut rest) = (String::new(), &text[1..]);
     loop {

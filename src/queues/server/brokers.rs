@@ -1,4 +1,5 @@
-//! The server's connections to brokers. Four clients number their own; the host sees one range of numbers.
+//! The server's connections to brokers. Four clients number their own; the host sees one range of
+//! numbers.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;

@@ -16,7 +16,8 @@ pub struct Clock {
     /// A target at which all has happened, and what stores that.
     committing: Option<(Duration, Commit)>,
     steps: u32,
-    /// True if only `STEPS_MAX` has stopped it. Otherwise it waits for a commit, a read or a timer of the queues.
+    /// True if only `STEPS_MAX` has stopped it. Otherwise it waits for a commit, a read or a timer
+    /// of the queues.
     pub is_interrupted: bool,
 }
 

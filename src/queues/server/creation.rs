@@ -1,7 +1,8 @@
-//! Creates a topic with one partition, and with the configs and replicas that the cluster allows (`Negotiation`).
+//! Creates a topic with one partition, and with the configs and replicas that the cluster allows
+//! (`Negotiation`).
 //!
-//! Each try counts the brokers, and then negotiates. If the cluster refuses, the topic may exist all the same: Kafka checks the
-//! permission to create first.
+//! Each try counts the brokers, and then negotiates. If the cluster refuses, the topic may exist
+//! all the same: Kafka checks the permission to create first.
 
 use tabmq_base::time::Instant;
 use tabmq_client::net::{Net, Tag};
@@ -135,7 +136,8 @@ impl Creation {
         let explained = Failure::explained(error, sentence);
         self.step = match error {
             TopicAlreadyExists => return Ok(Progress::Unchanged),
-            // All brokers are fenced, or one has just left. A rule about the factor, such as Redpanda's, names no brokers.
+            // All brokers are fenced, or one has just left. A rule about the factor, such as
+            // Redpanda's, names no brokers.
             InvalidReplicationFactor if sentence.is_empty() || sentence.contains("broker") => {
                 return Err(Failure::Code(ReplicaNotAvailable));
             }
@@ -203,7 +205,8 @@ mod tests {
             .into())
     }
 
-    /// The end of a creation on a cluster without DescribeCluster, which gives each CreateTopics the same answer.
+    /// The end of a creation on a cluster without DescribeCluster, which gives each CreateTopics
+    /// the same answer.
     fn outcome(creation: &Answer, exists: bool) -> String {
         let mut subject = Creation::new(
             "t",

@@ -1,4 +1,5 @@
-//! The host's request to delete all messages, for a reset that keeps the definitions (`www/sdk/cluster/emptying.js`).
+//! The host's request to delete all messages, for a reset that keeps the definitions
+//! (`www/sdk/cluster/emptying.js`).
 
 use std::collections::VecDeque;
 

@@ -29,8 +29,9 @@ const LOSES_SECTIONS: u8 = 32;
 /// RabbitMQ's limit: ten years.
 const EXPIRATION_MS_MAX: u64 = 315_360_000_000;
 
-/// Loads the records from the offset `from` on that these batches of the journal have. Returns the offset after them.
-/// `markers` has the keys of the migrations into this journal that have not ended.
+/// Loads the records from the offset `from` on that these batches of the journal have. Returns the
+/// offset after them. `markers` has the keys of the migrations into this journal that have not
+/// ended.
 pub fn load_batches(
     export: &mut Export,
     markers: &mut Vec<Bytes>,
@@ -76,8 +77,8 @@ pub fn has_hole(bytes: &Bytes) -> bool {
         .any(|(header, _)| is_filler(&header))
 }
 
-/// Packs the messages of a queue, with the time that they have left as their expiration or `x-delay`. `user` is the only
-/// `user_id` that the target accepts, if it checks them.
+/// Packs the messages of a queue, with the time that they have left as their expiration or
+/// `x-delay`. `user` is the only `user_id` that the target accepts, if it checks them.
 pub fn pack_messages(
     messages: Vec<Waiting>,
     is_delayed: bool,

@@ -36,10 +36,11 @@ pub struct Sharing {
     pub is_standby: bool,
     /// After this long without a heartbeat of this server, a standby takes over.
     pub session_timeout: Duration,
-    /// Definitions that the host will import. If they would be refused, the server fails before it fences another, with
-    /// `definitions: ` and the response's body as the reason.
+    /// Definitions that the host will import. If they would be refused, the server fails before it
+    /// fences another, with `definitions: ` and the response's body as the reason.
     pub definitions: Option<String>,
-    /// If true, the same happens if guest would have the password guest. The reason begins with `guest: `.
+    /// If true, the same happens if guest would have the password guest. The reason begins with
+    /// `guest: `.
     pub refuses_guest: bool,
 }
 
@@ -60,7 +61,8 @@ impl Sharing {
 pub enum Input {
     /// From a connection to a broker, or `Tick`.
     Kafka(ClientInput<std::convert::Infallible>),
-    /// A client has connected: its socket, its addresses and its protocol. It waits until the server runs.
+    /// A client has connected: its socket, its addresses and its protocol. It waits until the
+    /// server runs.
     Accepted(SocketId, String, ProtocolKind),
     /// Bytes of a client.
     Bytes(SocketId, Bytes),
@@ -68,7 +70,8 @@ pub enum Input {
     Written(SocketId, usize),
     /// A client's socket is closed.
     Closed(SocketId),
-    /// A request of the management API. It waits until the server runs, or gets 503 at its deadline.
+    /// A request of the management API. It waits until the server runs, or gets 503 at its
+    /// deadline.
     Request(CallId, Request),
     /// Switches `Output::Event` on or off.
     Trace(bool),

@@ -1,4 +1,5 @@
-//! The queue server: a Kafka client that serves RabbitMQ's and ActiveMQ's clients, and keeps its state in a topic. It does no I/O.
+//! The queue server: a Kafka client that serves RabbitMQ's and ActiveMQ's clients, and keeps its
+//! state in a topic. It does no I/O.
 //!
 //! ```text
 //! sockets  ─► protocol ─┐           ┌─► journal ─► the partition of __queues
@@ -6,7 +7,8 @@
 //! requests ─► management┘           └─► topics  ─► the topics of streams
 //! ```
 //!
-//! A host calls `Server::take` for each input, then `Server::turn`, then `Server::poll_output` until `Output::Wait`.
+//! A host calls `Server::take` for each input, then `Server::turn`, then `Server::poll_output`
+//! until `Output::Wait`.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]

@@ -1,5 +1,5 @@
-//! The requests to the leader of one partition, and their responses. Where a broker can, they name the topic by its id,
-//! so that they never reach a new topic with the same name.
+//! The requests to the leader of one partition, and their responses. Where a broker can, they name
+//! the topic by its id, so that they never reach a new topic with the same name.
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
@@ -62,7 +62,8 @@ impl Failure {
         })
     }
 
-    /// The failure of an operation on a topic. If the cluster has denied it, the text says which ACL is missing.
+    /// The failure of an operation on a topic. If the cluster has denied it, the text says which
+    /// ACL is missing.
     pub fn naming(&self, operation: &str, topic: &str) -> String {
         match self {
             Self::Code(ErrorCode::TopicAuthorizationFailed) => {
@@ -195,7 +196,8 @@ impl Partition {
         ))
     }
 
-    /// Asks for the committed offset at a timestamp, `EARLIEST` or `LATEST`. `listed` reads the response.
+    /// Asks for the committed offset at a timestamp, `EARLIEST` or `LATEST`. `listed` reads the
+    /// response.
     pub fn list_offset(&self, now: Instant, net: &mut Net, timestamp: i64) -> Option<Tag> {
         let (leader, current_leader_epoch) = self.term(now, net)?;
         let partition = ListOffsetsPartition {
@@ -217,7 +219,8 @@ impl Partition {
         ))
     }
 
-    /// Deletes the records before an offset, without waiting for the followers. `deleted` reads the response.
+    /// Deletes the records before an offset, without waiting for the followers. `deleted` reads the
+    /// response.
     pub fn delete_before(&self, now: Instant, net: &mut Net, offset: i64) -> Option<Tag> {
         let (leader, _) = self.term(now, net)?;
         let partitions = vec![DeleteRecordsPartition {
@@ -309,7 +312,8 @@ pub fn fetched(answer: Answer, from: i64) -> Result<Fetched, Failure> {
 /// What a Fetch has brought of one partition.
 #[derive(Debug, Clone)]
 pub struct Fetched {
-    /// Its whole batches, without markers and those of aborted transactions. The first may begin before the fetch's offset.
+    /// Its whole batches, without markers and those of aborted transactions. The first may begin
+    /// before the fetch's offset.
     pub batches: Vec<(BatchHeader, Bytes)>,
     /// The offset to read next.
     pub next: i64,

@@ -193,7 +193,8 @@ impl Protocol {
         self.deref_mut().receive(bytes, context);
     }
 
-    /// Changes to AMQP 1.0 if these bytes complete its header. AMQP 0-9-1 does nothing before it has a whole one.
+    /// Changes to AMQP 1.0 if these bytes complete its header. AMQP 0-9-1 does nothing before it
+    /// has a whole one.
     fn choose_version(&mut self, bytes: &[u8], context: &mut Context) {
         let Self::Amqp(_, slot) = self else { return };
         let Some(undecided) = slot else { return };

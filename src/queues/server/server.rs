@@ -1,10 +1,11 @@
 //! The server: its states, and the order of the work in a turn.
 //!
-//! It is `Loading` until the journal is read. Then it is `Running`, or `Blocked` while publishers must wait. From any
-//! of these it ends as `Fenced`, `Failed` or, after `ShutDown`, `Stopped`; that state is its last output.
+//! It is `Loading` until the journal is read. Then it is `Running`, or `Blocked` while publishers
+//! must wait. From any of these it ends as `Fenced`, `Failed` or, after `ShutDown`, `Stopped`; that
+//! state is its last output.
 //!
-//! A server that shares its journal with other processes stays `Loading` while it is a standby (`standby`), and leaves its
-//! group before it reports its end.
+//! A server that shares its journal with other processes stays `Loading` while it is a standby
+//! (`standby`), and leaves its group before it reports its end.
 
 use std::collections::VecDeque;
 
@@ -32,8 +33,8 @@ use crate::topics::Topics;
 
 /// Above this many uncommitted bytes, publishers wait for the journal.
 const UNCOMMITTED_BYTES_MAX: usize = 8 << 20;
-/// Above this many bytes of messages that exist only in memory, publishers wait. Those of queues are paged out
-/// earlier, so these are on their way into streams.
+/// Above this many bytes of messages that exist only in memory, publishers wait. Those of queues
+/// are paged out earlier, so these are on their way into streams.
 const TRANSIENT_BYTES_MAX: usize = 256 << 20;
 /// A turn that is this late follows a pause of the process.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
@@ -64,8 +65,9 @@ pub struct Server {
     net: Net,
     journal: Journal,
     succession: Option<Box<Succession>>,
-    /// The end of a pause in which a standby may have taken over. Outputs wait until that is ruled out, or for
-    /// `BROKER_TIMEOUT`: transient messages are confirmed without the journal, so the fence alone would not stop them.
+    /// The end of a pause in which a standby may have taken over. Outputs wait until that is ruled
+    /// out, or for `BROKER_TIMEOUT`: transient messages are confirmed without the journal, so the
+    /// fence alone would not stop them.
     resumed_at: Option<Instant>,
     /// After the end, until when it tries to leave its group.
     leaving_until: Option<Instant>,
@@ -105,8 +107,8 @@ impl Separation for Server {
 
 /// For hosts. It is a trait so that the released types get no new methods.
 pub trait OpenJms {
-    /// Says that JMS clients need no login, unlike all others. Those of other processes then get only the virtual host of
-    /// `JmsSeparation`, or are refused. Call it before the first turn.
+    /// Says that JMS clients need no login, unlike all others. Those of other processes then get
+    /// only the virtual host of `JmsSeparation`, or are refused. Call it before the first turn.
     fn open_jms(&mut self);
 }
 
@@ -122,7 +124,8 @@ pub trait UnderTest {
     fn set_faults(&mut self, rules: Vec<Rule>);
     /// The calls that they have hit since the last time.
     fn take_hits(&mut self) -> Vec<Hit>;
-    /// Makes it so much later for the queues than for their clients. Before they are loaded, that takes no steps.
+    /// Makes it so much later for the queues than for their clients. Before they are loaded, that
+    /// takes no steps.
     fn advance_to(&mut self, ahead: Duration);
     /// True until all that has become due by that has happened.
     fn is_advancing(&self) -> bool;
@@ -217,8 +220,8 @@ impl Server {
         }
     }
 
-    /// A server whose journal other processes may use too. It checks all that it can before it fences one of them, and
-    /// then waits for `admit`.
+    /// A server whose journal other processes may use too. It checks all that it can before it
+    /// fences one of them, and then waits for `admit`.
     pub fn sharing(now: Instant, options: Options, sharing: Sharing) -> Self {
         let mut server = Self::new(now, options.clone());
         server.succession = Some(Box::new(Succession::new(
@@ -251,7 +254,8 @@ impl Server {
             .for_each(|it| it.decline(now, reason.clone()));
     }
 
-    /// Says whether the thread that carries the clients' bytes hangs. Meanwhile a sharing server sends no heartbeats.
+    /// Says whether the thread that carries the clients' bytes hangs. Meanwhile a sharing server
+    /// sends no heartbeats.
     pub fn set_host_stalled(&mut self, now: Instant, is_stalled: bool) {
         self.set_time(now);
         self.succession
@@ -367,8 +371,9 @@ impl Server {
         self.start_waiting();
     }
 
-    /// Tells the users of the port that a client came through, after `Input::Accepted` and before the client's bytes. ActiveMQ's
-    /// protocols then let only these log in. RabbitMQ's also let in the users of the journal, but not guest with the password guest.
+    /// Tells the users of the port that a client came through, after `Input::Accepted` and before
+    /// the client's bytes. ActiveMQ's protocols then let only these log in. RabbitMQ's also let in
+    /// the users of the journal, but not guest with the password guest.
     pub fn set_port_users(&mut self, socket: SocketId, users: PortUsers) {
         self.sockets.set_port_users(socket, users);
     }
@@ -382,7 +387,8 @@ impl Server {
         }
     }
 
-    /// Ends a turn: the records of all inputs since the last one share batches. Then the host polls until `Wait`.
+    /// Ends a turn: the records of all inputs since the last one share batches. Then the host polls
+    /// until `Wait`.
     pub fn turn(&mut self, now: Instant) {
         self.set_time(now);
         if self.has_ended() {
@@ -454,7 +460,8 @@ impl Server {
         )
     }
 
-    /// After a pause, the deadlines of clients are not all due at once. Messages have grown older all the same.
+    /// After a pause, the deadlines of clients are not all due at once. Messages have grown older
+    /// all the same.
     fn set_time(&mut self, now: Instant) {
         let before = std::mem::replace(&mut self.now, now);
         let late = self
@@ -739,7 +746,8 @@ fn report(
     }
 }
 
-/// Why publishers must wait now. `alarm` is the one in force: it ends well below its bound, or each message would raise it anew.
+/// Why publishers must wait now. `alarm` is the one in force: it ends well below its bound, or each
+/// message would raise it anew.
 fn block(journal: &Journal, queues: &Queues, alarm: Option<Block>) -> Option<Block> {
     let is_low = alarm.is_some_and(|alarm| alarm.reason == LOW_ON_MEMORY);
     let transient_bytes_max = if is_low {

@@ -1,4 +1,5 @@
-//! The sockets of clients: their protocols, timers and windows. A turn touches only the sockets that it concerns.
+//! The sockets of clients: their protocols, timers and windows. A turn touches only the sockets
+//! that it concerns.
 
 use std::collections::VecDeque;
 
@@ -322,7 +323,8 @@ impl Sockets {
         has_cut
     }
 
-    /// Tells the protocols that a reset has deleted all messages, and ends the delays of injected faults.
+    /// Tells the protocols that a reset has deleted all messages, and ends the delays of injected
+    /// faults.
     pub fn messages_deleted(&mut self, now: Instant, queues: &mut Queues) {
         for connection in Vec::from_iter(self.open.keys().copied()) {
             let Some((socket, broker)) = self.touch(connection) else {
@@ -338,13 +340,14 @@ impl Sockets {
         }
     }
 
-    /// Acts on what has happened to the destinations of JMS. True if the queues may have new outputs.
+    /// Acts on what has happened to the destinations of JMS. True if the queues may have new
+    /// outputs.
     pub fn serve_notices(&mut self, queues: &mut Queues) -> bool {
         self.broker.serve(queues)
     }
 
-    /// Serves the connections of jobs that were touched, that wait, or whose jobs have changed. True if it must be called again,
-    /// after the queues' new outputs.
+    /// Serves the connections of jobs that were touched, that wait, or whose jobs have changed.
+    /// True if it must be called again, after the queues' new outputs.
     pub fn serve_jobs(
         &mut self,
         now: Instant,
@@ -440,7 +443,8 @@ impl Sockets {
         }
     }
 
-    /// Hands the host what the sockets have for it. True if one has closed, so that the queues may have new outputs.
+    /// Hands the host what the sockets have for it. True if one has closed, so that the queues may
+    /// have new outputs.
     pub fn flush(
         &mut self,
         now: Instant,
@@ -464,7 +468,8 @@ impl Sockets {
                 continue;
             }
             socket.check_window(connection, queues);
-            // Each frame moves the heartbeat's deadline back. The timer stays, and finds nothing due.
+            // Each frame moves the heartbeat's deadline back. The timer stays, and finds nothing
+            // due.
             let deadline = socket
                 .protocol
                 .deadline()
@@ -546,8 +551,8 @@ impl Socket {
         }
     }
 
-    /// Beyond the window the bytes stay with the protocol, which stops reading a client that only sends requests.
-    /// Returns the numbers of bytes that were read and sent.
+    /// Beyond the window the bytes stay with the protocol, which stops reading a client that only
+    /// sends requests. Returns the numbers of bytes that were read and sent.
     fn flush(
         &mut self,
         now: Instant,

@@ -1,4 +1,5 @@
-//! Warnings about the cluster, for the host's console. Each is given once, and their number is bounded.
+//! Warnings about the cluster, for the host's console. Each is given once, and their number is
+//! bounded.
 
 const WARNINGS_MAX: usize = 100;
 

@@ -1,4 +1,5 @@
-//! Frames: a command, headers, an empty line, a body, and a zero byte. Line ends between frames are heartbeats.
+//! Frames: a command, headers, an empty line, a body, and a zero byte. Line ends between frames are
+//! heartbeats.
 
 use bytes::{BufMut, Bytes};
 use tabmq_jms::limits::BODY_BYTES_MAX;
@@ -148,7 +149,8 @@ impl Splitter {
             .count()
     }
 
-    /// The bytes of the head and of the whole frame with which `input` begins, if it is whole. `input` must only grow until then.
+    /// The bytes of the head and of the whole frame with which `input` begins, if it is whole.
+    /// `input` must only grow until then.
     pub fn measure(&mut self, input: &[u8]) -> Result<Option<(usize, usize)>, &'static str> {
         if self.head.is_none() {
             self.head = self.find_head(input)?;
@@ -234,7 +236,8 @@ impl<'a> Writer<'a> {
         Self { to, version }
     }
 
-    /// Adds a header. What the version can't carry becomes a space, so that no text can end its line or its frame.
+    /// Adds a header. What the version can't carry becomes a space, so that no text can end its
+    /// line or its frame.
     pub fn header(&mut self, name: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> &mut Self {
         self.escaped(name.as_ref(), true);
         self.to.put_u8(b':');

@@ -1,7 +1,7 @@
 //! STOMP 1.0 to 1.2, in the dialects of ActiveMQ Classic and of RabbitMQ.
 //!
-//! `frame` is the wire format, for either side and both dialects. `Stomp` is the server's side of ActiveMQ's dialect, for a
-//! `tabmq_jms::Connection`. `rabbitmq::Connection` is that of RabbitMQ's.
+//! `frame` is the wire format, for either side and both dialects. `Stomp` is the server's side of
+//! ActiveMQ's dialect, for a `tabmq_jms::Connection`. `rabbitmq::Connection` is that of RabbitMQ's.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]

@@ -1,6 +1,6 @@
-//! A consumer with `read_committed` that reads all transactions of a run after the last fault. It must get the records of each
-//! committed transaction, and no others. Each of its fetches gets a few batches, so a response may begin anywhere in a
-//! transaction, even with its marker.
+//! A consumer with `read_committed` that reads all transactions of a run after the last fault. It
+//! must get the records of each committed transaction, and no others. Each of its fetches gets a
+//! few batches, so a response may begin anywhere in a transaction, even with its marker.
 
 use std::collections::BTreeSet;
 

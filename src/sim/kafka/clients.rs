@@ -1,5 +1,5 @@
-//! Runs producers, consumers and admin clients against the brokers of a `World`, in its virtual time. The same calls in
-//! the same order give the same trace.
+//! Runs producers, consumers and admin clients against the brokers of a `World`, in its virtual
+//! time. The same calls in the same order give the same trace.
 
 use std::cell::{Cell, Ref, RefCell};
 use std::collections::BTreeSet;
@@ -120,7 +120,8 @@ impl<C: Client> Handle<C> {
 struct Running {
     name: usize,
     client: Rc<RefCell<dyn Runs>>,
-    /// A copy of the client's own time: `Clients::step` reads it for every client before every step.
+    /// A copy of the client's own time: `Clients::step` reads it for every client before every
+    /// step.
     wake_at: Rc<Cell<Option<Instant>>>,
 }
 
@@ -189,8 +190,8 @@ impl Clients {
         self.running.retain(|running| running.name != client.name);
     }
 
-    /// Runs the next event of the world or of a client. If that event is later than `until`, this only moves the time
-    /// to `until` and returns false.
+    /// Runs the next event of the world or of a client. If that event is later than `until`, this
+    /// only moves the time to `until` and returns false.
     pub fn step(&mut self, world: &mut World, until: Instant) -> bool {
         let wake_at = self
             .running

@@ -1,4 +1,5 @@
-//! The faults of an ordinary computer, as data. They are drawn beside those of `fault`, whose released enum can't grow.
+//! The faults of an ordinary computer, as data. They are drawn beside those of `fault`, whose
+//! released enum can't grow.
 
 use std::fmt;
 
@@ -18,20 +19,23 @@ pub struct ComputerFault {
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Kind {
-    /// Nothing runs and all monotonic clocks stand still, so processes see only that the date has moved on.
+    /// Nothing runs and all monotonic clocks stand still, so processes see only that the date has
+    /// moved on.
     Sleep { ms: i64 },
     /// The wall clock is set, and stays so.
     Jump { by_ms: i64 },
     /// All brokers end, and values in the storage of one are lost. See `outage`.
     Unreadable { seed: u64 },
-    /// A storage call holds up all later ones while the fault lasts. Hosts only report that, and go on waiting.
+    /// A storage call holds up all later ones while the fault lasts. Hosts only report that, and go
+    /// on waiting.
     Stall { broker: BrokerId },
     /// The same, but the call never ends. The broker is restarted in the end.
     Hang { broker: BrokerId, seed: u64 },
 }
 
 impl ComputerFault {
-    /// Draws the faults of a seed, for every other one. The generator's constant leaves the seeds that tests name without any.
+    /// Draws the faults of a seed, for every other one. The generator's constant leaves the seeds
+    /// that tests name without any.
     pub fn draw(seed: u64, brokers: usize, span: Duration) -> Vec<ComputerFault> {
         let mut rng = Rng::new(seed ^ 0x0c10_c030);
         let count = if rng.below(2) == 0 {
@@ -51,7 +55,8 @@ impl ComputerFault {
             BrokerId(1 + rng.below(brokers as u64) as i32),
             rng.next_u64(),
         );
-        // All jumps together stay below a day, after which brokers rightly forget idempotent producers.
+        // All jumps together stay below a day, after which brokers rightly forget idempotent
+        // producers.
         let hours_ms = (HOUR_MS + rng.below(4 * HOUR_MS)) as i64;
         let by_ms = if rng.below(2) == 0 {
             hours_ms

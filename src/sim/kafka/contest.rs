@@ -1,8 +1,10 @@
 //! Cuts the quorum's leader off from the other voters, so that they elect another one.
 //!
-//! - `begin` also asks the leader for several changes of voters at once, which tests Raft's rules for changes of
-//!   membership. The leader may accept one, and may not commit it without the other voters.
-//! - `depose_unaware` also stops the leader's clock. The leader does not notice, and answers observers as before.
+//! - `begin` also asks the leader for several changes of voters at once, which tests Raft's rules
+//!   for changes of membership. The leader may accept one, and may not commit it without the other
+//!   voters.
+//! - `depose_unaware` also stops the leader's clock. The leader does not notice, and answers
+//!   observers as before.
 
 use tabmq_base::rng::Rng;
 use tabmq_base::types::{BrokerId, Uuid};
@@ -17,8 +19,8 @@ use super::world::World;
 /// The timeout of a requested change, in ms: longer than any fault that cuts the leader off.
 const TIMEOUT_MS: i32 = 5000;
 
-/// Cuts the leader off from the other voters and asks it to change the voters. Brokers up to `brokers` may become
-/// voters. Does nothing without a leader.
+/// Cuts the leader off from the other voters and asks it to change the voters. Brokers up to
+/// `brokers` may become voters. Does nothing without a leader.
 pub(super) fn begin(world: &mut World, brokers: usize, seed: u64) {
     let mut rng = Rng::new(seed);
     let all: Vec<(BrokerId, &Broker)> = world

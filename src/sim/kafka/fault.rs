@@ -1,4 +1,5 @@
-//! The faults of a run, as data: the seed determines a list, which can be shrunk, printed and replayed.
+//! The faults of a run, as data: the seed determines a list, which can be shrunk, printed and
+//! replayed.
 
 use std::fmt;
 
@@ -18,7 +19,8 @@ pub(super) const VOTERS: usize = 3;
 pub struct Fault {
     /// When it begins, in ms after the first possible fault.
     pub at_ms: u64,
-    /// How long it lasts, in ms. If the fault ended a broker, the broker starts again after this time.
+    /// How long it lasts, in ms. If the fault ended a broker, the broker starts again after this
+    /// time.
     pub for_ms: u64,
     /// The kind, with its parameters.
     pub kind: FaultKind,
@@ -28,28 +30,31 @@ pub struct Fault {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[allow(missing_docs)]
 pub enum FaultKind {
-    /// The broker crashes. Some of the storage operations in flight take effect, and one may take effect in part.
+    /// The broker crashes. Some of the storage operations in flight take effect, and one may take
+    /// effect in part.
     Crash { broker: BrokerId, seed: u64 },
-    /// The broker crashes after this many more storage operations, before it gets the result of the last one.
+    /// The broker crashes after this many more storage operations, before it gets the result of the
+    /// last one.
     CrashAfterIos {
         broker: BrokerId,
         ios: u64,
         seed: u64,
     },
-    /// All brokers crash at once, as in a closed tab. In a run, the seed may also shut them down cleanly, damage the
-    /// storage of one, and delay their starts: see `outage`.
+    /// All brokers crash at once, as in a closed tab. In a run, the seed may also shut them down
+    /// cleanly, damage the storage of one, and delay their starts: see `outage`.
     CrashAll { seed: u64 },
     /// All brokers except this one crash at once.
     CrashOthers { but: BrokerId, seed: u64 },
-    /// The broker's machine loses power, and writes that were not flushed may be lost. Happens only while the
-    /// cluster can do without its records; otherwise it is a crash.
+    /// The broker's machine loses power, and writes that were not flushed may be lost. Happens only
+    /// while the cluster can do without its records; otherwise it is a crash.
     PowerLoss { broker: BrokerId, seed: u64 },
-    /// The broker crashes and its storage is lost: it starts again with its id only. Happens only while the cluster can
-    /// do without its records; otherwise it is a crash.
+    /// The broker crashes and its storage is lost: it starts again with its id only. Happens only
+    /// while the cluster can do without its records; otherwise it is a crash.
     LoseStorage { broker: BrokerId, seed: u64 },
     /// A controlled shutdown.
     Stop { broker: BrokerId },
-    /// The broker is paused, and no connection closes. Its clock goes on, so the broker notices the pause afterwards.
+    /// The broker is paused, and no connection closes. Its clock goes on, so the broker notices the
+    /// pause afterwards.
     Pause { broker: BrokerId },
     /// The broker's clock stops, and later goes on from the same time.
     StopClock { broker: BrokerId },
@@ -77,13 +82,17 @@ pub enum FaultKind {
     SlowDisk { broker: BrokerId, by_ms: u64 },
     /// Writes fail.
     FailDisk { broker: BrokerId },
-    /// The quota is reached: the storage refuses records, and the reserve has room for everything else.
+    /// The quota is reached: the storage refuses records, and the reserve has room for everything
+    /// else.
     FullDisk { broker: BrokerId },
-    /// A consumer's process ends, or stops without closing its connections. Another consumer replaces it.
+    /// A consumer's process ends, or stops without closing its connections. Another consumer
+    /// replaces it.
     KillConsumer { index: usize, silent: bool },
-    /// The quorum's leader is cut off from the other voters, and receives requests to change the voters. See `contest`.
+    /// The quorum's leader is cut off from the other voters, and receives requests to change the
+    /// voters. See `contest`.
     ContestVoters { brokers: usize, seed: u64 },
-    /// The quorum's leader is cut off from the other voters, and its clock stands still. See `contest`.
+    /// The quorum's leader is cut off from the other voters, and its clock stands still. See
+    /// `contest`.
     DeposeUnaware,
 }
 
@@ -205,8 +214,8 @@ pub fn draw(rng: &mut Rng, brokers: usize, consumers: usize, span: Duration) -> 
     faults
 }
 
-/// A contest of voters, for one seed in `CONTESTS_ONE_IN`. It has its own generator, so that it does not change the
-/// rest of a seed's run.
+/// A contest of voters, for one seed in `CONTESTS_ONE_IN`. It has its own generator, so that it
+/// does not change the rest of a seed's run.
 pub fn draw_contest(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
     let mut rng = Rng::new(seed ^ 0x5eed_c0de);
     (rng.below(CONTESTS_ONE_IN) == 0).then(|| Fault {
@@ -222,9 +231,10 @@ pub fn draw_contest(seed: u64, brokers: usize, span: Duration) -> Option<Fault> 
 /// The share of seeds with a contest of voters.
 const CONTESTS_ONE_IN: u64 = 6;
 
-/// For one seed in `RETURNS_ONE_IN`, a broker is paused while other brokers take over its leaderships. It returns while
-/// the quorum is between two leaders: either the other brokers have just crashed, or the old leader does not know of
-/// the new one. This has its own generator, too. The generator's constant leaves the seeds that tests name unchanged.
+/// For one seed in `RETURNS_ONE_IN`, a broker is paused while other brokers take over its
+/// leaderships. It returns while the quorum is between two leaders: either the other brokers have
+/// just crashed, or the old leader does not know of the new one. This has its own generator, too.
+/// The generator's constant leaves the seeds that tests name unchanged.
 pub fn draw_return(seed: u64, brokers: usize, span: Duration) -> Vec<Fault> {
     let mut rng = Rng::new(seed ^ 0x5ea006c);
     if rng.below(RETURNS_ONE_IN) != 0 {
@@ -235,7 +245,8 @@ pub fn draw_return(seed: u64, brokers: usize, span: Duration) -> Vec<Fault> {
         BrokerId(brokers as i32),
     );
     let (away, kind, for_ms, before_ms) = match rng.below(2) {
-        // A voter would have to take part in the next election; the last broker is not a voter at first.
+        // A voter would have to take part in the next election; the last broker is not a voter at
+        // first.
         0 if brokers > VOTERS => (last, FaultKind::DeposeUnaware, 3500, 1500 + rng.below(2000)),
         _ => {
             let kind = FaultKind::CrashOthers {
@@ -267,9 +278,10 @@ const AWAY_MIN_MS: u64 = 1500;
 /// The share of seeds with such a return.
 const RETURNS_ONE_IN: u64 = 6;
 
-/// A broker that loses its storage, for one seed in `LOSSES_ONE_IN` without a contest. This has its own generator, too,
-/// with a constant that leaves the same seeds unchanged. (A voter without its storage can't vote. If a contest removed
-/// another voter in the meantime, no majority would be left.)
+/// A broker that loses its storage, for one seed in `LOSSES_ONE_IN` without a contest. This has its
+/// own generator, too, with a constant that leaves the same seeds unchanged. (A voter without its
+/// storage can't vote. If a contest removed another voter in the meantime, no majority would be
+/// left.)
 pub fn draw_loss(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
     let mut rng = Rng::new(seed ^ 0x1055_0c71);
     (rng.below(LOSSES_ONE_IN) == 0 && draw_contest(seed, brokers, span).is_none()).then(|| Fault {
@@ -410,8 +422,8 @@ impl FaultKind {
             | FaultKind::PowerLoss { broker, .. }
             | FaultKind::LoseStorage { broker, .. } => world.start(broker),
             FaultKind::Stop { broker } => {
-                // The controller may not have allowed the shutdown yet. It would allow it later, and the broker would
-                // stay down.
+                // The controller may not have allowed the shutdown yet. It would allow it later,
+                // and the broker would stay down.
                 world.crash(broker);
                 world.start(broker);
             }

@@ -36,8 +36,8 @@ pub(super) enum Happening {
     ToBroker {
         id: BrokerId,
         incarnation: u64,
-        /// For a frame from a peer: the sender, and the opening of the link in which it was sent. It is lost if the
-        /// link closes.
+        /// For a frame from a peer: the sender, and the opening of the link in which it was sent.
+        /// It is lost if the link closes.
         link: Option<(BrokerId, u64)>,
         input: Input,
     },

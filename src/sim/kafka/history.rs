@@ -1,5 +1,5 @@
-//! The committed history of a run: for each log, every batch below any replica's high watermark, once and in order.
-//! Invariants compare replicas, clients and coordinators with it.
+//! The committed history of a run: for each log, every batch below any replica's high watermark,
+//! once and in order. Invariants compare replicas, clients and coordinators with it.
 
 use std::collections::BTreeMap;
 
@@ -52,8 +52,8 @@ impl Committed {
         self.end
     }
 
-    /// The end of the records that were committed before `epoch`. (Records that were written in an earlier epoch may be
-    /// committed much later.)
+    /// The end of the records that were committed before `epoch`. (Records that were written in an
+    /// earlier epoch may be committed much later.)
     pub fn end_before(&self, epoch: LeaderEpoch) -> Offset {
         self.ends
             .range(..epoch)
@@ -109,8 +109,9 @@ impl History {
         self.logs.values().filter(|log| log.tp.is_some())
     }
 
-    /// Adds the batches that were committed in `epoch`, from the known end up to `high_watermark`. Returns the new
-    /// records without those of transactions, which only take effect when their transaction ends.
+    /// Adds the batches that were committed in `epoch`, from the known end up to `high_watermark`.
+    /// Returns the new records without those of transactions, which only take effect when their
+    /// transaction ends.
     pub fn extend(
         &mut self,
         log: LogId,
@@ -165,8 +166,9 @@ mod tests {
 
     #[test]
     fn a_batch_counts_for_the_epoch_that_committed_it_not_for_the_one_that_wrote_it() {
-        // Seed 359 of the simulator: a leader of epoch 0 left the ISR before its last batch was committed. It committed
-        // that batch when it led again, in epoch 2. The leader of epoch 1 did not need to have it.
+        // Seed 359 of the simulator: a leader of epoch 0 left the ISR before its last batch was
+        // committed. It committed that batch when it led again, in epoch 2. The leader of epoch 1
+        // did not need to have it.
         let written = |base: i64| {
             let mut builder = BatchBuilder::new(BatchOptions::default());
             builder.push(0, None, Some(b"x"), &[]);

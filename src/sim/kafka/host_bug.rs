@@ -1,4 +1,5 @@
-//! Known bugs of the real hosts. The simulator can't run their code, so its own hosts imitate them while one is switched on.
+//! Known bugs of the real hosts. The simulator can't run their code, so its own hosts imitate them
+//! while one is switched on.
 
 use std::cell::Cell;
 

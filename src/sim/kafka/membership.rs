@@ -1,6 +1,6 @@
-//! A broker that joins while the others work, takes over partitions, and leaves again in the same steps as
-//! `cluster.decommission`: its replicas move to other brokers, it has a controlled shutdown, and the cluster
-//! unregisters it.
+//! A broker that joins while the others work, takes over partitions, and leaves again in the same
+//! steps as `cluster.decommission`: its replicas move to other brokers, it has a controlled
+//! shutdown, and the cluster unregisters it.
 
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::rng::Rng;
@@ -96,8 +96,9 @@ impl Membership {
         })
     }
 
-    /// Takes the next step if it is due. `told` is the highest offset up to which any broker has replayed the metadata
-    /// log: a broker that has replayed less does not know which partitions are on the leaving broker.
+    /// Takes the next step if it is due. `told` is the highest offset up to which any broker has
+    /// replayed the metadata log: a broker that has replayed less does not know which partitions
+    /// are on the leaving broker.
     pub fn act(&mut self, world: &mut World, told: Offset, rng: &mut Rng) {
         for (_, call, result) in self.admin.take_replies() {
             if self.call == Some(call) {
@@ -149,7 +150,8 @@ impl Membership {
                 self.stopped = world.incarnation(self.id);
                 self.state = State::Stopping;
             }
-            // This incarnation is about to stop. If it were started again now, it would stop for good afterwards.
+            // This incarnation is about to stop. If it were started again now, it would stop for
+            // good afterwards.
             State::Stopping if there && self.stopped == world.incarnation(self.id) => {}
             State::Stopping => {
                 world.start(self.id);
@@ -195,8 +197,8 @@ impl Membership {
         moves
     }
 
-    /// Moves all partitions of the leaving broker to others, and repeats the moves that are in progress. Empty when no
-    /// partition names the broker.
+    /// Moves all partitions of the leaving broker to others, and repeats the moves that are in
+    /// progress. Empty when no partition names the broker.
     fn given_away(&self, image: &MetadataImage, rng: &mut Rng) -> Moves {
         let others: Vec<BrokerId> = image
             .brokers()
@@ -226,7 +228,8 @@ impl Membership {
     }
 }
 
-/// The newest image among the other brokers; `None` while all of them have replayed less than `told`.
+/// The newest image among the other brokers; `None` while all of them have replayed less than
+/// `told`.
 fn newest(world: &World, but: BrokerId, told: Offset) -> Option<&MetadataImage> {
     let others = world.ids().into_iter().filter(|id| *id != but);
     let newest = others

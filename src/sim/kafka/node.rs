@@ -1,4 +1,5 @@
-//! One broker's host in the world: its storage, its clock, and the inputs that it holds while the broker is paused.
+//! One broker's host in the world: its storage, its clock, and the inputs that it holds while the
+//! broker is paused.
 
 use std::collections::VecDeque;
 
@@ -25,7 +26,8 @@ impl Clock {
             .unwrap_or_else(|| Instant(now.0.saturating_add_signed(self.ahead_ms)))
     }
 
-    /// The world's time at which this clock will show `at`; `None` if the clock stands still before that.
+    /// The world's time at which this clock will show `at`; `None` if the clock stands still before
+    /// that.
     pub(super) fn shows_at(&self, now: Instant, at: Instant) -> Option<Instant> {
         match self.stopped_at {
             Some(stopped) => (at <= stopped).then_some(now),
@@ -52,7 +54,8 @@ impl Clock {
         self.origin_ms
     }
 
-    /// Makes this the clock of a process that starts while the date is so far ahead of the world's time.
+    /// Makes this the clock of a process that starts while the date is so far ahead of the world's
+    /// time.
     pub(super) fn set_origin(&mut self, origin_ms: i64) {
         self.shift(origin_ms - self.origin_ms);
         self.origin_ms = origin_ms;

@@ -1,5 +1,5 @@
-//! An outage of the whole cluster (`FaultKind::CrashAll`): all brokers crash or shut down cleanly, the storage of one is
-//! damaged or wiped, and they start again in any order.
+//! An outage of the whole cluster (`FaultKind::CrashAll`): all brokers crash or shut down cleanly,
+//! the storage of one is damaged or wiped, and they start again in any order.
 
 use bytes::Bytes;
 
@@ -42,7 +42,8 @@ pub(super) struct Outage {
 }
 
 impl Outage {
-    /// Ends all brokers. `can_spare`: true for a broker without whose storage the cluster still has everything.
+    /// Ends all brokers. `can_spare`: true for a broker without whose storage the cluster still has
+    /// everything.
     pub(super) fn begin(
         world: &mut World,
         seed: u64,
@@ -70,7 +71,8 @@ impl Outage {
         }
     }
 
-    /// Ends the brokers that are still shutting down. Returns the one to damage, unless a broker has run meanwhile.
+    /// Ends the brokers that are still shutting down. Returns the one to damage, unless a broker
+    /// has run meanwhile.
     pub(super) fn settle(&self, world: &mut World) -> Option<BrokerId> {
         world.ids().into_iter().for_each(|id| world.crash(id));
         self.victim.filter(|_| starts(world) == self.starts)
@@ -83,8 +85,8 @@ impl Outage {
             world.lose_storage(id);
             return "all of it is deleted".to_owned();
         }
-        // A voter can't notice that its last records are gone. A majority without them then elects a leader, if the
-        // voter that has them stays away.
+        // A voter can't notice that its last records are gone. A majority without them then elects
+        // a leader, if the voter that has them stays away.
         let end = |id| stored_end(world, id, LogId::METADATA);
         let spares_metadata = world.ids().into_iter().any(|other| end(other) < end(id));
         let Some(storage) = world.storage_mut(id) else {
@@ -116,7 +118,8 @@ impl Outage {
         done.join("; ")
     }
 
-    /// When each broker starts again: all at once, in quick succession, or more than a session apart.
+    /// When each broker starts again: all at once, in quick succession, or more than a session
+    /// apart.
     pub(super) fn restarts(&mut self, world: &World) -> Vec<(Instant, BrokerId)> {
         let spread_ms = pick(&mut self.rng, &[1, 300, 3000]).unwrap_or(1);
         let at = |id| {

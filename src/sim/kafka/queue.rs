@@ -1,7 +1,8 @@
-//! A queue of events, ordered by time. Events for the same time keep the order in which they were added.
+//! A queue of events, ordered by time. Events for the same time keep the order in which they were
+//! added.
 //!
-//! The heap has small keys, and the events themselves are in slots: most of a run's work passes through here, and
-//! events are large to move.
+//! The heap has small keys, and the events themselves are in slots: most of a run's work passes
+//! through here, and events are large to move.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

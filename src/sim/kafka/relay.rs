@@ -1,12 +1,14 @@
-//! A program that reads, processes and writes, in some runs. It reads `ledger` in a group, and sends one result for each
-//! record together with the group's offset in a transaction (`invariants/exactly_once.rs`).
+//! A program that reads, processes and writes, in some runs. It reads `ledger` in a group, and
+//! sends one result for each record together with the group's offset in a transaction
+//! (`invariants/exactly_once.rs`).
 //!
 //! ```text
 //! Beginning ──► Reading ──► Sending ──► Committing ──► Beginning ...
 //! ```
 //!
-//! After each step a new process may take over the transactional id. The old process ends, or works on as a zombie. A
-//! process ends at its first error. The last process of a run ends within a transaction, which only the timeout aborts.
+//! After each step a new process may take over the transactional id. The old process ends, or works
+//! on as a zombie. A process ends at its first error. The last process of a run ends within a
+//! transaction, which only the timeout aborts.
 
 use tabmq_base::rng::Rng;
 use tabmq_base::time::Duration;

@@ -1,5 +1,5 @@
-//! One run: starts a cluster and its clients, lets the faults happen, and then expects the cluster to recover. The
-//! invariants are checked after every step.
+//! One run: starts a cluster and its clients, lets the faults happen, and then expects the cluster
+//! to recover. The invariants are checked after every step.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -23,9 +23,9 @@ const START: Instant = Instant(1_800_000_000_000);
 const BOOT_MAX: Duration = Duration::from_secs(15);
 /// The most turns of a run. The longest run so far took a tenth; a run with more is in a loop.
 const TURNS_MAX: u64 = 1_000_000;
-/// Within this time after the last fault, every call has its result, every partition has a leader, and every replica
-/// and group has caught up. The slowest timeouts in it are a producer's delivery timeout (8 s) and a rebalance that
-/// waits for a dead member.
+/// Within this time after the last fault, every call has its result, every partition has a leader,
+/// and every replica and group has caught up. The slowest timeouts in it are a producer's delivery
+/// timeout (8 s) and a rebalance that waits for a dead member.
 const RECOVERY_MAX: Duration = Duration::from_secs(30);
 
 /// The plan of a run, which its seed determines.
@@ -198,8 +198,8 @@ pub struct Outcome {
     pub trace: Vec<String>,
 }
 
-/// Runs a plan to its end, or to the first violation, of which the outcome has the trace. A broken assertion of the
-/// core is a violation as well, where panics unwind.
+/// Runs a plan to its end, or to the first violation, of which the outcome has the trace. A broken
+/// assertion of the core is a violation as well, where panics unwind.
 pub fn run(plan: &Plan) -> Outcome {
     run_and_trace(plan, false)
 }
@@ -322,7 +322,8 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Runs until `missing` returns `None`. If that takes longer than `limit`, the missing part is a violation.
+    /// Runs until `missing` returns `None`. If that takes longer than `limit`, the missing part is
+    /// a violation.
     fn until(
         &mut self,
         limit: Duration,

@@ -1,4 +1,5 @@
-//! Begins and ends the faults of a run at their times, and weakens those that no cluster could survive at that moment.
+//! Begins and ends the faults of a run at their times, and weakens those that no cluster could
+//! survive at that moment.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -17,7 +18,8 @@ use super::world::{HasWallClock, World};
 /// A broker notices every pause that is at least this long: a session in the profile `lab`.
 const LONG_PAUSE: Duration = Duration::from_secs(1);
 
-/// The loss of values waits for a moment at which the cluster can survive it: so long each time, and so often in a run.
+/// The loss of values waits for a moment at which the cluster can survive it: so long each time,
+/// and so often in a run.
 const WAIT: Duration = Duration::from_millis(150);
 const WAITS_MAX: u32 = 30;
 /// Longer than any run.
@@ -36,7 +38,8 @@ pub trait WithComputer {
 
 /// The clients of a run, as far as faults concern them.
 pub trait Affected {
-    /// Ends a consumer's process, or with `silent` stops it without closing its connections. Another replaces it.
+    /// Ends a consumer's process, or with `silent` stops it without closing its connections.
+    /// Another replaces it.
     fn kill_consumer(&mut self, world: &mut World, index: usize, silent: bool);
     /// This broker is about to lose its storage.
     fn storage_is_lost(&mut self, world: &World, id: BrokerId);
@@ -319,7 +322,8 @@ impl Schedule {
         }
     }
 
-    /// True if earlier losses are repaired, and another replica of each partition has every committed record.
+    /// True if earlier losses are repaired, and another replica of each partition has every
+    /// committed record.
     fn may_lose_records(&self, id: BrokerId, world: &World, checker: &Checker) -> bool {
         let (ids, losses) = (world.ids(), &checker.losses);
         let is_repaired =
@@ -351,8 +355,8 @@ impl Schedule {
         is_repaired && !has_damage && spared && self.outages.is_empty()
     }
 
-    /// As `may_lose_records`, and the quorum can tell the new storage from the lost one: all brokers know its directory
-    /// id, and the voters are not being changed.
+    /// As `may_lose_records`, and the quorum can tell the new storage from the lost one: all
+    /// brokers know its directory id, and the voters are not being changed.
     fn may_lose_storage(
         &self,
         id: BrokerId,

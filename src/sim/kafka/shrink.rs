@@ -10,7 +10,8 @@ const TRACE_LINES: usize = 80;
 pub struct Failure {
     /// The seed of the run.
     pub seed: u64,
-    /// The plan with only the faults that the violation needs. Those of the computer are only in `kept`.
+    /// The plan with only the faults that the violation needs. Those of the computer are only in
+    /// `kept`.
     pub plan: Plan,
     /// The numbers of these faults in the seed's list.
     pub kept: Vec<usize>,

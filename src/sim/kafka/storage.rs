@@ -1,12 +1,12 @@
-//! A storage that fails on demand, for the simulator and for tests. It wraps a storage in memory. A broker that starts
-//! again gets exactly the committed operations.
+//! A storage that fails on demand, for the simulator and for tests. It wraps a storage in memory. A
+//! broker that starts again gets exactly the committed operations.
 //!
-//! With `model_power_loss` it also knows which operations have not reached the disk. Like IndexedDB with `relaxed`
-//! durability, it commits in order and flushes later: when a write asks for it, or in the background. A power loss then
-//! undoes the last committed operations.
+//! With `model_power_loss` it also knows which operations have not reached the disk. Like IndexedDB
+//! with `relaxed` durability, it commits in order and flushes later: when a write asks for it, or
+//! in the background. A power loss then undoes the last committed operations.
 //!
-//! With `fill_after` it has a quota, like the storage of a browser (`storage::space`): deletions need no room, and a
-//! part of the quota is reserved for operations with a claim on it.
+//! With `fill_after` it has a quota, like the storage of a browser (`storage::space`): deletions
+//! need no room, and a part of the quota is reserved for operations with a claim on it.
 //!
 //! With `use_journal` it reads what a browser's storage would, through the journal (`journaled`).
 
@@ -28,10 +28,12 @@ use tabmq_storage::{Inventory, SyncStorage, open_logs_with};
 
 /// The reserve, in bytes: released in `space::PARTS` parts.
 const RESERVE_BYTES: usize = 64 * 1024;
-/// Room in bytes that must be free beside the reserve before the storage accepts clients' records again.
+/// Room in bytes that must be free beside the reserve before the storage accepts clients' records
+/// again.
 const HEADROOM_BYTES: usize = 4 * 1024;
 
-/// The most committed operations that a power loss may remove: older ones were flushed in the background.
+/// The most committed operations that a power loss may remove: older ones were flushed in the
+/// background.
 const UNFLUSHED_MAX: usize = 48;
 
 /// The contents of the disk, and the operations that were committed since the last flush.
@@ -56,7 +58,8 @@ pub struct FaultyStorage {
     writes: u64,
     /// The chunks that `replace_chunk` has stored, each with the one that it replaced.
     replaced: Vec<(LogId, Chunk, Chunk)>,
-    /// The logs in which a fault has made a value unreadable. It is read as empty, as in `web::indexed_db::unreadable`.
+    /// The logs in which a fault has made a value unreadable. It is read as empty, as in
+    /// `web::indexed_db::unreadable`.
     pub(super) unreadable: BTreeSet<LogId>,
 }
 
@@ -81,7 +84,8 @@ struct Quota {
 }
 
 impl FaultyStorage {
-    /// Executes one operation, wholly or not at all. Operations of a log must come in the order they were submitted.
+    /// Executes one operation, wholly or not at all. Operations of a log must come in the order
+    /// they were submitted.
     pub fn execute(&mut self, op: IoOp) -> IoResult {
         if let IoOp::Read {
             log,
@@ -138,7 +142,8 @@ impl FaultyStorage {
         self.stored.execute(op);
     }
 
-    /// From now on each write also goes through the journal. It is a panic if that reads or opens anything else.
+    /// From now on each write also goes through the journal. It is a panic if that reads or opens
+    /// anything else.
     pub fn use_journal(&mut self, seed: u64) {
         self.journaled = Some(Box::new(Journaled::new(self.stored.clone(), seed)));
     }
@@ -158,8 +163,8 @@ impl FaultyStorage {
         }));
     }
 
-    /// Loses the machine's power. Of the operations that had not reached the disk, only the first ones remain; `rng`
-    /// decides how many. Returns the number of lost operations.
+    /// Loses the machine's power. Of the operations that had not reached the disk, only the first
+    /// ones remain; `rng` decides how many. Returns the number of lost operations.
     pub fn lose_power(&mut self, rng: &mut Rng) -> usize {
         let Some(disk) = &mut self.disk else { return 0 };
         let kept = rng.below(disk.unflushed.len() as u64 + 1) as usize;
@@ -173,8 +178,8 @@ impl FaultyStorage {
         lost
     }
 
-    /// Applies a part of a write, as after a crash: some of its chunks, the last of them cut short, and possibly its
-    /// rows. Operations of other kinds leave nothing.
+    /// Applies a part of a write, as after a crash: some of its chunks, the last of them cut short,
+    /// and possibly its rows. Operations of other kinds leave nothing.
     pub fn tear(&mut self, op: IoOp, rng: &mut Rng) {
         let IoOp::Append {
             log,
@@ -192,7 +197,8 @@ impl FaultyStorage {
             last.bytes = last.bytes.slice(..kept.min(last.bytes.len()));
         }
         let mut rows = if rng.below(2) == 0 { rows } else { Vec::new() };
-        // The parts are written in order: the row of a segment exists only if the segments below it do.
+        // The parts are written in order: the row of a segment exists only if the segments below it
+        // do.
         let end = chunks.last().map(|chunk| chunk.base);
         rows.retain(|row| end.is_some_and(|end| row.base <= end));
         self.commit(IoOp::Append {
@@ -204,8 +210,8 @@ impl FaultyStorage {
         });
     }
 
-    /// The contents that a broker gets when it opens this storage. A new broker may append to logs whose last write
-    /// failed.
+    /// The contents that a broker gets when it opens this storage. A new broker may append to logs
+    /// whose last write failed.
     pub fn recovered(&mut self) -> Recovered {
         self.poisoned.clear();
         if let Some(journaled) = &mut self.journaled {
@@ -214,7 +220,8 @@ impl FaultyStorage {
         self.stored.recovered()
     }
 
-    /// What a broker starts with; `None` if a read fails. After a loss of values, the logs are opened as in a browser.
+    /// What a broker starts with; `None` if a read fails. After a loss of values, the logs are
+    /// opened as in a browser.
     pub(super) fn open(&mut self, date: Instant) -> Option<Opened> {
         if self.unreadable.is_empty() {
             return Some(self.recovered().into());
@@ -236,8 +243,8 @@ impl FaultyStorage {
         Some(opened)
     }
 
-    /// Lets the next write, to a log or of a small value, fail with `error`. Each further call lets one more write
-    /// fail.
+    /// Lets the next write, to a log or of a small value, fail with `error`. Each further call lets
+    /// one more write fail.
     pub fn fail_next_write(&mut self, error: IoError) {
         self.faults.push_back(error);
     }
@@ -260,7 +267,8 @@ impl FaultyStorage {
         self.quota = writes.map(quota);
     }
 
-    /// Sets a quota of `bytes` for clients' records, with a reserve beside it. As in a data folder, the headroom is one part.
+    /// Sets a quota of `bytes` for clients' records, with a reserve beside it. As in a data folder,
+    /// the headroom is one part.
     pub fn set_quota(&mut self, bytes: usize, reserve_bytes: usize) {
         let bytes = bytes + reserve_bytes;
         self.quota = Some(Quota {
@@ -299,7 +307,8 @@ impl FaultyStorage {
         self.writes
     }
 
-    /// True if the quota, including the part of the reserve that the operation may use, has room for it.
+    /// True if the quota, including the part of the reserve that the operation may use, has room
+    /// for it.
     fn has_room(&mut self, op: &IoOp) -> bool {
         self.look_for_room();
         let Some(mut quota) = self.quota.take() else {
@@ -315,7 +324,8 @@ impl FaultyStorage {
         let fits = loop {
             let set_aside = quota.reserve_bytes - quota.released * part;
             let needs = bytes_put(op);
-            // As in browsers, an operation that adds nothing needs no room, even when the storage is full.
+            // As in browsers, an operation that adds nothing needs no room, even when the storage
+            // is full.
             if quota.space.takes(op) && (needs == 0 || size + set_aside + needs <= quota.bytes) {
                 break true;
             }
@@ -365,7 +375,8 @@ impl FaultyStorage {
         });
     }
 
-    /// Reads a log as it was written. The checks read all records, while a broker finds damage only where it reads.
+    /// Reads a log as it was written. The checks read all records, while a broker finds damage only
+    /// where it reads.
     pub(super) fn read_as_written(&self, log: LogId, from: Offset) -> Vec<Chunk> {
         let mut chunks = self.stored.read(log, from, usize::MAX / 2);
         for (_, damaged, original) in self.replaced.iter().filter(|(of, ..)| *of == log) {
@@ -382,7 +393,8 @@ impl FaultyStorage {
         self.unreadable.contains(&log) || self.replaced.iter().any(|(of, ..)| *of == log)
     }
 
-    /// Replaces the bytes of a stored chunk, like a torn or rotten write. False if there is no chunk at `base`.
+    /// Replaces the bytes of a stored chunk, like a torn or rotten write. False if there is no
+    /// chunk at `base`.
     pub fn corrupt_chunk(
         &mut self,
         log: LogId,

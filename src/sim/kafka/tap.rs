@@ -1,5 +1,6 @@
-//! What a world reports to somebody who watches it: each frame, storage operation and turn, in order. The Lab draws its
-//! diagrams from these reports. The simulator's own runs do not ask for them.
+//! What a world reports to somebody who watches it: each frame, storage operation and turn, in
+//! order. The Lab draws its diagrams from these reports. The simulator's own runs do not ask for
+//! them.
 
 use bytes::Bytes;
 
@@ -25,7 +26,8 @@ pub enum Wire {
 /// Identifies a frame or a storage operation that is under way.
 pub type Ticket = u64;
 
-/// One report. `Sent`, `Submitted` and `Event` are results of the last `Arrived`, `Woke` or `Resumed`.
+/// One report. `Sent`, `Submitted` and `Event` are results of the last `Arrived`, `Woke` or
+/// `Resumed`.
 #[derive(Debug, Clone)]
 pub enum Tapped {
     /// A client or a broker sent a frame.

@@ -1,5 +1,5 @@
-//! The work for a backlog grows with the number of its partitions, not with the square. Searches in maps stand for the work,
-//! of the broker and the client together.
+//! The work for a backlog grows with the number of its partitions, not with the square. Searches in
+//! maps stand for the work, of the broker and the client together.
 
 use bytes::Bytes;
 

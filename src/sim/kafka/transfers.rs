@@ -1,6 +1,6 @@
-//! The transactional producers of a run. Each transaction sends a record to every partition of `pairs`, and a group's
-//! offset. A producer's process may end at any moment, and another one takes over its transactional id, possibly while
-//! the old process still works.
+//! The transactional producers of a run. Each transaction sends a record to every partition of
+//! `pairs`, and a group's offset. A producer's process may end at any moment, and another one takes
+//! over its transactional id, possibly while the old process still works.
 
 use std::collections::BTreeMap;
 
@@ -55,7 +55,8 @@ enum Step {
 pub(super) struct Transfers {
     rng: Rng,
     options: ProducerOptions,
-    /// The last process has the transactional id. The others have not noticed yet that it replaced them.
+    /// The last process has the transactional id. The others have not noticed yet that it replaced
+    /// them.
     processes: Vec<Process>,
     started: u64,
     sent: u64,
@@ -153,8 +154,9 @@ impl Transfers {
             for (when, call, result) in process.handle.take_replies() {
                 told.push((when, format!("{}: {result:?}", process.name)));
                 let error = result.as_ref().err();
-                // A partition refuses records of a producer that was replaced, or that took too long, because its epoch is old. Only
-                // the coordinator may say that there is no such transaction.
+                // A partition refuses records of a producer that was replaced, or that took too
+                // long, because its epoch is old. Only the coordinator may say that there is no
+                // such transaction.
                 let invalid = FailureKind::Protocol(ErrorCode::InvalidTxnState);
                 let wrong =
                     error.filter(|error| error.kind == invalid && error.partition.is_some());
@@ -185,7 +187,8 @@ impl Transfers {
             clients.kill(world, &process.handle);
             self.outcomes.extend(process.step.abandoned());
             if at == newest {
-                // The coordinator aborted the newest process's transaction, because it took too long.
+                // The coordinator aborted the newest process's transaction, because it took too
+                // long.
                 self.start_process(clients, world.now());
             }
         }
@@ -214,7 +217,8 @@ impl Transfers {
     }
 }
 
-/// True if the process can't go on: another one has its transactional id, or its transaction took too long.
+/// True if the process can't go on: another one has its transactional id, or its transaction took
+/// too long.
 fn is_fatal(error: &ClientError) -> bool {
     matches!(
         error.kind,

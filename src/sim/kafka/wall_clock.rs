@@ -1,5 +1,5 @@
-//! The wall clock, which all processes of a world share. A process's monotonic clock begins at the date of its start, and from then
-//! on follows the world's time.
+//! The wall clock, which all processes of a world share. A process's monotonic clock begins at the
+//! date of its start, and from then on follows the world's time.
 
 use tabmq_base::time::{Duration, Instant, Skew};
 
@@ -18,7 +18,8 @@ impl WallClock {
         shifted(now, self.ahead_ms())
     }
 
-    /// The most by which the date has advanced between any two moments from `since` to `now`. No longer delay can be over.
+    /// The most by which the date has advanced between any two moments from `since` to `now`. No
+    /// longer delay can be over.
     pub fn most_passed(&self, since: Instant, now: Instant) -> Duration {
         let (mut most, mut passed, mut last) = (0_u64, 0_u64, since);
         for (at, by_ms) in self.jumps_since(since).chain([(now, 0)]) {

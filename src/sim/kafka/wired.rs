@@ -58,7 +58,8 @@ impl<C: Client> Wired<C> {
         &self.machine
     }
 
-    /// Gives the client one input, and passes its frames to the world. Returns when the client needs a `Tick`.
+    /// Gives the client one input, and passes its frames to the world. Returns when the client
+    /// needs a `Tick`.
     pub fn give(
         &mut self,
         world: &mut World,

@@ -1,6 +1,7 @@
-//! The members of a share group (KIP-932) in some runs. They accept the records of `ledger`, or sometimes release them for
-//! another member. A member's process may end at any moment. In some of these runs, they also reject records, and in some of
-//! those the group has a topic for dead letters. Now and then a member stalls with a record for longer than its lock lasts. If the
+//! The members of a share group (KIP-932) in some runs. They accept the records of `ledger`, or
+//! sometimes release them for another member. A member's process may end at any moment. In some of
+//! these runs, they also reject records, and in some of those the group has a topic for dead
+//! letters. Now and then a member stalls with a record for longer than its lock lasts. If the
 //! member renews its locks, it accepts the record later; otherwise it forgets the record.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -107,8 +108,8 @@ impl Workers {
         }
     }
 
-    /// The group begins with the first record, and a record may be delivered often: each process that ends costs one
-    /// delivery.
+    /// The group begins with the first record, and a record may be delivered often: each process
+    /// that ends costs one delivery.
     pub(super) fn configs(&self) -> AdminCall {
         let deliveries_max = self.rejects.deliveries_max().to_string();
         let mut configs = vec![
@@ -239,7 +240,8 @@ impl Workers {
         self.finals.written(&checker.share_state)
     }
 
-    /// Checks the new dead letters, and the leaders' new events about the records that members have.
+    /// Checks the new dead letters, and the leaders' new events about the records that members
+    /// have.
     fn check_brokers(&mut self, world: &World, checker: &Checker) -> Checked {
         if let Some(letters) = checker.history.named(&TopicPartition::new(DEAD, 0)) {
             self.dead.look(letters, self.rejects.deliveries_max())?;

@@ -1,8 +1,8 @@
-//! The clients of a run: producers of each kind, the consumers of two groups, and an admin client that changes the
-//! cluster. Their results go to the invariants.
+//! The clients of a run: producers of each kind, the consumers of two groups, and an admin client
+//! that changes the cluster. Their results go to the invariants.
 //!
-//! A send has one of three results: acknowledged; failed, if it was never sent; or unknown, if the records may be in
-//! the log. A timeout is unknown, never failed.
+//! A send has one of three results: acknowledged; failed, if it was never sent; or unknown, if the
+//! records may be in the log. A timeout is unknown, never failed.
 
 use std::collections::BTreeMap;
 
@@ -238,8 +238,8 @@ impl Workload {
                 },
                 false => GroupProtocol::Classic,
             },
-            // The same for all members of a group. With different assignors, the coordinator may refuse a member, as in
-            // Kafka.
+            // The same for all members of a group. With different assignors, the coordinator may
+            // refuse a member, as in Kafka.
             assignors: vec![
                 if commits {
                     Assignor::RoundRobin
@@ -280,7 +280,8 @@ impl Workload {
         self.clients.step(world, until)
     }
 
-    /// Requests the creation of the topics. With `date_moves`, one without consumers has a short retention.
+    /// Requests the creation of the topics. With `date_moves`, one without consumers has a short
+    /// retention.
     pub fn create_topics(&mut self, world: &mut World, date_moves: bool) {
         let retention = |name| EXPIRING.iter().filter(move |_| date_moves && name == SOLO);
         let results = self
@@ -392,7 +393,8 @@ impl Workload {
         };
         let partition = self.rng.below(partitions) as i32;
         let mut replicas: Vec<i32> = (1..=self.brokers as i32).collect();
-        // With fewer than two replicas, a power loss of one broker could remove acknowledged records.
+        // With fewer than two replicas, a power loss of one broker could remove acknowledged
+        // records.
         let count = 2 + self.rng.below(2) as usize;
         while replicas.len() > count {
             replicas.remove(self.rng.below(replicas.len() as u64) as usize);
@@ -435,8 +437,8 @@ impl Workload {
         reader.poll(world);
     }
 
-    /// Ends a consumer's process, or stops it without closing its connections if `silent`. Another consumer replaces
-    /// it.
+    /// Ends a consumer's process, or stops it without closing its connections if `silent`. Another
+    /// consumer replaces it.
     fn replace_consumer(&mut self, world: &mut World, index: usize, silent: bool, brokers: usize) {
         let reader = self.reader(index, brokers);
         let Some(old) = self.readers.get_mut(index) else {
@@ -540,13 +542,15 @@ impl Workload {
                     }
                     Ok(_) => {}
                     Err(error) => {
-                        // If a call had several records, an earlier batch may have sent some of them.
+                        // If a call had several records, an earlier batch may have sent some of
+                        // them.
                         if outcome(&error) == Outcome::Failed && load.acks == -1 && names.len() == 1
                         {
                             self.acked.failed(&names);
                         }
                         if !self.sending {
-                            // This call may have been made too early after the fault. One call must succeed.
+                            // This call may have been made too early after the fault. One call must
+                            // succeed.
                             load.send(world, &mut self.rng);
                         }
                     }
@@ -564,7 +568,8 @@ impl Workload {
         if let Some(relay) = &mut self.relay {
             relay.gather(world, &mut self.clients, &mut self.told, checker);
         }
-        // Success does not matter here: an attempt whose response was lost may have created or deleted the topic.
+        // Success does not matter here: an attempt whose response was lost may have created or
+        // deleted the topic.
         self.admin_calls -= self.admin.take_replies().len();
         for index in 0..self.readers.len() {
             if let Some(reader) = self.readers.get_mut(index) {
@@ -575,7 +580,8 @@ impl Workload {
         Ok(())
     }
 
-    /// Plans the replacement of a voter that is about to lose its storage by the broker that starts in its place.
+    /// Plans the replacement of a voter that is about to lose its storage by the broker that starts
+    /// in its place.
     fn loses_storage(&mut self, world: &World, id: BrokerId) {
         // The broker itself may not know that it is a voter.
         let mut quorums = world
@@ -592,8 +598,8 @@ impl Workload {
         self.plans.sort_by_key(|(at, _)| *at);
     }
 
-    /// Makes a running broker a voter, or removes it, depending on what the broker itself knows. Never the leaving
-    /// broker.
+    /// Makes a running broker a voter, or removes it, depending on what the broker itself knows.
+    /// Never the leaving broker.
     fn change_of_voters(&mut self, world: &World) -> Option<AdminCall> {
         let quorums = || {
             world
@@ -630,8 +636,8 @@ impl Workload {
         })
     }
 
-    /// The work that clients still wait for. `None` when every call has a result, every last record is acknowledged,
-    /// and every group has read and committed all records.
+    /// The work that clients still wait for. `None` when every call has a result, every last record
+    /// is acknowledged, and every group has read and committed all records.
     pub fn waits_for(&self, checker: &Checker) -> Option<String> {
         if let Some(load) = self.producers.iter().find(|load| !load.calls.is_empty()) {
             return Some(format!("producer {} waits for {:?}", load.name, load.calls));
@@ -878,7 +884,8 @@ impl Reader {
                     }
                 }
                 for (topic, partition, next) in std::mem::take(&mut self.again) {
-                    // Unless the consumer has read further, or another member has the partition now.
+                    // Unless the consumer has read further, or another member has the partition
+                    // now.
                     if self.next.get(&(topic.clone(), partition)) == Some(&next) {
                         self.commit(world, topic, partition, next);
                     }

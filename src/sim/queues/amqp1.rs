@@ -1,7 +1,8 @@
-//! A small AMQP 1.0 client without I/O. It logs in as guest, and has one session with one link at a time.
+//! A small AMQP 1.0 client without I/O. It logs in as guest, and has one session with one link at a
+//! time.
 //!
-//! It splits and joins transfers, and keeps the session's window. The link's credit is the caller's. Bytes of the server that break
-//! the protocol are a bug of the server, so they panic.
+//! It splits and joins transfers, and keeps the session's window. The link's credit is the
+//! caller's. Bytes of the server that break the protocol are a bug of the server, so they panic.
 
 use std::collections::VecDeque;
 
@@ -42,7 +43,8 @@ pub struct Amqp1Client {
 }
 
 impl Amqp1Client {
-    /// A client whose bytes up to the session's begin are ready. The frame size applies in both directions.
+    /// A client whose bytes up to the session's begin are ready. The frame size applies in both
+    /// directions.
     pub fn new(frame_bytes_max: u32, window: u32) -> Self {
         let mut client = Self {
             window,

@@ -1,7 +1,8 @@
 //! A small AMQP 0-9-1 client without I/O: methods and messages in, bytes out, and the reverse.
 //!
-//! It does the handshake, answers the server's closes and heartbeats, and holds what is sent before the connection is open.
-//! Bytes of the server that break the protocol are a bug of the server, so they panic.
+//! It does the handshake, answers the server's closes and heartbeats, and holds what is sent before
+//! the connection is open. Bytes of the server that break the protocol are a bug of the server, so
+//! they panic.
 
 use std::collections::{BTreeMap, VecDeque};
 

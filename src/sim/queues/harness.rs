@@ -1,5 +1,5 @@
-//! A cluster, a queue server and AMQP clients for tests that read from top to bottom: each call runs virtual time until its
-//! result is there, and panics if that takes longer than `patience`.
+//! A cluster, a queue server and AMQP clients for tests that read from top to bottom: each call
+//! runs virtual time until its result is there, and panics if that takes longer than `patience`.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -84,7 +84,8 @@ pub struct Harness {
     pub events: Vec<Event>,
     /// The responses to `Host::request` that were not taken.
     pub responses: BTreeMap<CallId, Option<Response>>,
-    /// For each socket that was opened with `Host::connect_to`: the bytes that were not taken, and whether it is closed.
+    /// For each socket that was opened with `Host::connect_to`: the bytes that were not taken, and
+    /// whether it is closed.
     pub received: BTreeMap<SocketId, (Vec<u8>, bool)>,
     peers: BTreeMap<SocketId, Peer>,
     admin: KafkaClient<Admin>,
@@ -99,7 +100,8 @@ impl Harness {
         harness
     }
 
-    /// A running cluster whose brokers have these configs, and the short timeouts of the profile `lab`.
+    /// A running cluster whose brokers have these configs, and the short timeouts of the profile
+    /// `lab`.
     pub fn without_server(seed: u64, brokers: i32, configs: &[(&str, &str)]) -> Self {
         let replicas = brokers.min(3).to_string();
         let config = |id| {
@@ -234,7 +236,8 @@ impl Harness {
         .1
     }
 
-    /// A request of the management API, as the program that runs the server. Returns the status and the JSON.
+    /// A request of the management API, as the program that runs the server. Returns the status and
+    /// the JSON.
     pub fn api(&mut self, method: &str, path: &str, body: &str) -> (u16, serde_json::Value) {
         let request = Request {
             method: method.into(),
@@ -343,7 +346,8 @@ impl Harness {
         self.flush(socket);
     }
 
-    /// Waits for the confirm of the publish with this number, from 1, and takes it and all earlier ones that are there. False for a nack.
+    /// Waits for the confirm of the publish with this number, from 1, and takes it and all earlier
+    /// ones that are there. False for a nack.
     pub fn confirmed(&mut self, socket: SocketId, number: u64) -> bool {
         self.wait_for("a confirm", |harness| {
             let mut is_accepted = None;
@@ -454,7 +458,8 @@ impl Harness {
         while self.step(until) {}
     }
 
-    /// Runs the next event. If that is later than `until`, this only moves the time to `until` and returns false.
+    /// Runs the next event. If that is later than `until`, this only moves the time to `until` and
+    /// returns false.
     pub fn step(&mut self, until: Instant) -> bool {
         let wake_at = [self.admin.wake_at, self.producer.wake_at]
             .into_iter()

@@ -1,6 +1,8 @@
-//! Runs queue servers against the brokers of a `World`, and carries the bytes of their clients' sockets.
+//! Runs queue servers against the brokers of a `World`, and carries the bytes of their clients'
+//! sockets.
 //!
-//! The owner of the world passes each `ToClient` to `take`, calls `wake` at `next_at`, and reads `pop` after both.
+//! The owner of the world passes each `ToClient` to `take`, calls `wake` at `next_at`, and reads
+//! `pop` after both.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -84,7 +86,8 @@ pub struct Host {
     next_number: u64,
 }
 
-/// What only the package asks of a server. It is a trait so that the released `Host` gets no new methods.
+/// What only the package asks of a server. It is a trait so that the released `Host` gets no new
+/// methods.
 pub trait PackageCalls {
     /// As `Host::connect`, for a client of `tabmq/jobs`.
     fn connect_jobs(&mut self, now: Instant) -> SocketId;
@@ -128,13 +131,14 @@ impl Host {
         }
     }
 
-    /// Starts a server, which gets all new sockets and requests. An earlier one runs on until it is fenced.
+    /// Starts a server, which gets all new sockets and requests. An earlier one runs on until it is
+    /// fenced.
     pub fn start(&mut self, world: &mut World) -> ServerId {
         self.start_with(world, None)
     }
 
-    /// Starts a server that shares its journal, as with `--journal`. Unless it is a standby, it gets all new sockets and
-    /// requests.
+    /// Starts a server that shares its journal, as with `--journal`. Unless it is a standby, it
+    /// gets all new sockets and requests.
     pub fn start_sharing(&mut self, world: &mut World, sharing: Sharing) -> ServerId {
         self.start_with(world, Some(sharing))
     }
@@ -200,7 +204,8 @@ impl Host {
         self.push(id, Input::ShutDown);
     }
 
-    /// Pauses a server, or resumes it. While it is paused its inputs wait, and no connection closes.
+    /// Pauses a server, or resumes it. While it is paused its inputs wait, and no connection
+    /// closes.
     pub fn set_paused(&mut self, id: ServerId, is_paused: bool) {
         if let Some(process) = self.processes.get_mut(&id) {
             process.is_paused = is_paused;
@@ -240,7 +245,8 @@ impl Host {
         self.server(self.target)?.queues()
     }
 
-    /// Opens a socket to the newest server, or that of `route_to`. Bytes may be sent at once; without a server, `Heard::Closed` follows.
+    /// Opens a socket to the newest server, or that of `route_to`. Bytes may be sent at once;
+    /// without a server, `Heard::Closed` follows.
     pub fn connect(&mut self, now: Instant) -> SocketId {
         self.connect_to(now, ProtocolKind::Amqp)
     }
@@ -330,7 +336,8 @@ impl Host {
             .map_or(0, |socket| socket.unread + waiting(socket))
     }
 
-    /// Gives the server of `connect` a request of the management API. One `Heard::Response` follows.
+    /// Gives the server of `connect` a request of the management API. One `Heard::Response`
+    /// follows.
     pub fn request(&mut self, request: Request) -> CallId {
         self.next_number += 1;
         let call = CallId(self.next_number);

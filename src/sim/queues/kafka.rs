@@ -129,7 +129,8 @@ pub(crate) fn compact_eagerly(topic: &str) -> AdminCall {
     }
 }
 
-/// The offsets of a partition's committed records on its leader, and the records that are left of them.
+/// The offsets of a partition's committed records on its leader, and the records that are left of
+/// them.
 pub(crate) fn committed(
     world: &World,
     tp: &TopicPartition,

@@ -1,7 +1,8 @@
 //! The queue server and its clients in the simulator's world.
 //!
-//! - `host` runs servers, each a `process`, and carries their sockets. `client` and `methods`: an AMQP client. `stomp`: a STOMP client.
-//!   `amqp1`: a client of AMQP 1.0. `openwire`: frames of that protocol. `kafka`: Kafka's clients.
+//! - `host` runs servers, each a `process`, and carries their sockets. `client` and `methods`: an
+//!   AMQP client. `stomp`: a STOMP client. `amqp1`: a client of AMQP 1.0. `openwire`: frames of
+//!   that protocol. `kafka`: Kafka's clients.
 //! - `harness`: all of these for tests. `simulation`: seeded runs with faults and invariants.
 
 // Unit tests run natively only.

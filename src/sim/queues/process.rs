@@ -7,8 +7,8 @@ use tabmq_client::{CallId, Client, ClientInput, ClientOutput};
 use tabmq_queue_server::{Input, Output, Peer, Server, SocketId, State, UnderTest};
 use tabmq_sim::{Said, ToClient, Wired, World, wire_with_date};
 
-/// A server as a client: one call has all inputs of a turn, and what is not for a broker is an event. The flag is
-/// the last `Turn::declines`.
+/// A server as a client: one call has all inputs of a turn, and what is not for a broker is an
+/// event. The flag is the last `Turn::declines`.
 #[derive(Clone)]
 struct AsClient(Server, bool);
 
@@ -129,7 +129,8 @@ impl Process {
         self.inputs.push(Arrival::Advance(ahead));
     }
 
-    /// Keeps what has arrived from a broker for the next turn. Returns false if it is for another client.
+    /// Keeps what has arrived from a broker for the next turn. Returns false if it is for another
+    /// client.
     pub(crate) fn take(&mut self, what: &ToClient) -> bool {
         self.wired
             .input_for(what)

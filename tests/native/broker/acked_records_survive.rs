@@ -1,5 +1,6 @@
-//! Records acknowledged with acks=all survive, in order, when one of three brokers at a time crashes and restarts at
-//! random moments, and when all crash at once. A produce without a response may or may not be in the log.
+//! Records acknowledged with acks=all survive, in order, when one of three brokers at a time
+//! crashes and restarts at random moments, and when all crash at once. A produce without a response
+//! may or may not be in the log.
 
 use crate::support::Bench;
 use tabmq::rng::Rng;
@@ -26,7 +27,8 @@ fn survives(seed: u64) {
             }
             (0 | 1, Some(id)) => {
                 bench.world.start(id);
-                // Waits until the last broker is in sync again, so that never more than one is missing.
+                // Waits until the last broker is in sync again, so that never more than one is
+                // missing.
                 bench.ready();
                 bench.settled("orders", 1, 3);
                 down = None;

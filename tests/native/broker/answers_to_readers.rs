@@ -1,4 +1,5 @@
-//! Fetch, ListOffsets, FindCoordinator and DescribeLogDirs at their edges, as Apache Kafka answers them.
+//! Fetch, ListOffsets, FindCoordinator and DescribeLogDirs at their edges, as Apache Kafka answers
+//! them.
 
 use crate::support::Bench;
 use tabmq::protocol::messages::*;
@@ -12,7 +13,8 @@ fn text(value: &str) -> StrBytes {
     StrBytes::from_string(value.to_owned())
 }
 
-/// One broker. Partition 0 of the topic `t` has three batches of 1000 bytes and more, and partition 1 is empty.
+/// One broker. Partition 0 of the topic `t` has three batches of 1000 bytes and more, and partition
+/// 1 is empty.
 fn cluster() -> Bench {
     let mut bench = Bench::new(1, 1);
     bench.ready();

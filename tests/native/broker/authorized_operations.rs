@@ -1,4 +1,5 @@
-//! What clients are told they may do: everything, as by Apache Kafka without an authorizer; but there are no transactions.
+//! What clients are told they may do: everything, as by Apache Kafka without an authorizer; but
+//! there are no transactions.
 
 use crate::support::Bench;
 use tabmq::protocol::messages::*;

@@ -1,6 +1,6 @@
-//! An invalid batch is refused with Kafka's error code, and none of its records is written. Kafka checks a produced
-//! batch and each of its records in `ByteBufferLogInputStream`, `ProduceRequest.validateRecords`,
-//! `UnifiedLog.analyzeAndValidateRecords` and `LogValidator`.
+//! An invalid batch is refused with Kafka's error code, and none of its records is written. Kafka
+//! checks a produced batch and each of its records in `ByteBufferLogInputStream`,
+//! `ProduceRequest.validateRecords`, `UnifiedLog.analyzeAndValidateRecords` and `LogValidator`.
 
 use crate::support::Bench;
 use bytes::Bytes;
@@ -222,7 +222,8 @@ fn a_wrong_maximum_timestamp_is_corrected() {
     );
 }
 
-/// Error code, log start offset, indexes of the invalid records, and message of the first one in the response.
+/// Error code, log start offset, indexes of the invalid records, and message of the first one in
+/// the response.
 fn blamed(bench: &mut Bench, leader: BrokerId, records: Bytes) -> (i16, i64, Vec<i32>, String) {
     let data = produce_request::PartitionProduceData::default().with_records(Some(records));
     let topic = produce_request::TopicProduceData::default()

@@ -1,5 +1,5 @@
-//! Old records are deleted by age, by size, by request, and by compaction. The tests use a cluster of three brokers in
-//! virtual time.
+//! Old records are deleted by age, by size, by request, and by compaction. The tests use a cluster
+//! of three brokers in virtual time.
 
 use std::collections::BTreeMap;
 
@@ -444,7 +444,8 @@ fn compaction_keeps_the_latest_record_of_each_key_with_its_offset_on_every_repli
         for bytes in stored(&mut bench) {
             assert!(bytes < 12_000, "{bytes} bytes are stored");
         }
-        // The same records are there after a change of leader, a restart, and on a replica that starts with empty storage.
+        // The same records are there after a change of leader, a restart, and on a replica that
+        // starts with empty storage.
         for id in bench.world.ids() {
             bench.world.crash(id);
         }
@@ -839,7 +840,8 @@ fn the_offsets_topic_is_compacted_and_keeps_the_committed_offsets() {
         }
         bench.world.run_for(Duration::from_millis(100));
     };
-    // Enough to fill segments of 4 MiB (the default of the profile `lab`), so that compaction begins.
+    // Enough to fill segments of 4 MiB (the default of the profile `lab`), so that compaction
+    // begins.
     for offset in 1..2500 {
         assert_eq!(commit(&mut bench, coordinator, offset), 0);
     }

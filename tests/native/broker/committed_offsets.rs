@@ -1,4 +1,5 @@
-//! How long committed offsets are kept (KIP-211), and how long a commit may take: both are broker configs.
+//! How long committed offsets are kept (KIP-211), and how long a commit may take: both are broker
+//! configs.
 
 use crate::support::{Bench, START, configs};
 use tabmq::coordinator::partition_for;

@@ -1,4 +1,5 @@
-//! Configs change what brokers do. Each row runs a scenario with two values of one config, and compares a measure of it.
+//! Configs change what brokers do. Each row runs a scenario with two values of one config, and
+//! compares a measure of it.
 
 use crate::support::{self, Bench};
 use tabmq::event::ClusterEvent;
@@ -22,7 +23,8 @@ const GROUP: i8 = 32;
 const NEVER: &str = "9223372036854775807";
 
 type Config = (&'static str, &'static str);
-/// A config, the value that gives the smaller measure, the value that gives at least twice as much, and the scenario.
+/// A config, the value that gives the smaller measure, the value that gives at least twice as much,
+/// and the scenario.
 type Effect = (&'static str, &'static str, &'static str, fn(Config) -> u64);
 
 const EFFECTS: &[Effect] = &[
@@ -359,7 +361,8 @@ fn idle_frames(config: Config) -> u64 {
     frames(&mut bench, id, 2)
 }
 
-/// Over slow links several voters become candidates at once. Counts the losers that try again before they hear of a leader.
+/// Over slow links several voters become candidates at once. Counts the losers that try again
+/// before they hear of a leader.
 fn repeated_elections(config: Config) -> u64 {
     let configs = [
         ("controller.quorum.election.timeout.ms", "20000"),

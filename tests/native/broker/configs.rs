@@ -1,5 +1,5 @@
-//! Describing and changing configs as a client does. The expected responses are those of Apache Kafka 4.4.0 to the same
-//! requests.
+//! Describing and changing configs as a client does. The expected responses are those of Apache
+//! Kafka 4.4.0 to the same requests.
 
 use crate::support::Bench;
 use tabmq::protocol::messages::{describe_configs_response as described, *};
@@ -55,7 +55,8 @@ fn alter_request(kind: i8, name: &str, ops: &[Op<'_>], validate_only: bool) -> R
         .into()
 }
 
-/// Changes configs through broker 2, which may or may not be the controller. Returns the error code and message.
+/// Changes configs through broker 2, which may or may not be the controller. Returns the error code
+/// and message.
 fn alter(bench: &mut Bench, kind: i8, name: &str, ops: &[Op<'_>]) -> (i16, Option<String>) {
     let response = bench.ask(Node(2), 1, alter_request(kind, name, ops, false));
     let Response::IncrementalAlterConfigs(response) = response else {
@@ -576,7 +577,8 @@ fn a_changed_broker_config_takes_effect() {
     assert_eq!(bench.try_produce(leader, "t", 0, &[7; 2000], -1), (0, 2));
 }
 
-/// Replicas that have left the ISR are eligible as leaders (KIP-966) while nothing can be acknowledged without them.
+/// Replicas that have left the ISR are eligible as leaders (KIP-966) while nothing can be
+/// acknowledged without them.
 #[test]
 fn records_acked_after_the_clusters_min_insync_replicas_was_lowered_are_not_lost() {
     // Two brokers that are no voters, so that the quorum goes on without them.

@@ -1,6 +1,7 @@
 //! The error codes of single requests are those of Apache Kafka 4.4.0.
 //!
-//! `make compare` sends the same requests to a real Kafka broker, and compares its responses with the table.
+//! `make compare` sends the same requests to a real Kafka broker, and compares its responses with
+//! the table.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -1174,7 +1175,8 @@ fn requests_get_kafkas_error_codes() {
         let made = support::leader_in(bench.world.broker(BrokerId(1)).unwrap(), "t", 0).is_some();
         let coordinator =
             |group: &str| bench.leader("__consumer_offsets", partition_for(group, 4).0);
-        // Requests for partitions go to the leader, those for groups to the coordinator, all others to any broker.
+        // Requests for partitions go to the leader, those for groups to the coordinator, all others
+        // to any broker.
         let broker = match &request {
             Request::ListOffsets(_)
             | Request::DeleteRecords(_)

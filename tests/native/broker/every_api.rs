@@ -1,5 +1,5 @@
-//! Sends every API in every version, served or not. A broker answers in the version of the request or closes the
-//! connection, and no request of a client can crash a broker.
+//! Sends every API in every version, served or not. A broker answers in the version of the request
+//! or closes the connection, and no request of a client can crash a broker.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -679,7 +679,8 @@ fn every_api_answers_in_each_of_its_versions() {
     let (mut bench, id) = cluster();
     let mut empties = BTreeSet::new();
     for (key, version) in served() {
-        // To the partition's leader and to its followers, to the active controller and to brokers that forward to it.
+        // To the partition's leader and to its followers, to the active controller and to brokers
+        // that forward to it.
         for broker in bench.world.ids() {
             let there = Named {
                 topic: TOPIC,
@@ -714,7 +715,8 @@ fn every_api_answers_in_each_of_its_versions() {
     );
 }
 
-/// Of an API that is served, Kafka's clients may use the newest version, and older clients the oldest.
+/// Of an API that is served, Kafka's clients may use the newest version, and older clients the
+/// oldest.
 #[test]
 fn each_api_is_served_in_all_stable_versions_of_kafka() {
     let served = (0..200)
@@ -726,7 +728,8 @@ fn each_api_is_served_in_all_stable_versions_of_kafka() {
                 .valid_versions();
             ((min, max) != (kafkas.min, kafkas.max)).then_some((key, min, max))
         });
-    // `kafka-protocol` ends at Kafka 4.1, and has the unstable version 6 of InitProducerId. These are the versions of Kafka 4.4.
+    // `kafka-protocol` ends at Kafka 4.1, and has the unstable version 6 of InitProducerId. These
+    // are the versions of Kafka 4.4.
     let expected = [
         (ApiKey::ListOffsets, 1, 11),
         (ApiKey::ApiVersions, 0, 5),
@@ -1013,8 +1016,8 @@ fn no_request_of_a_client_crashes_a_broker() {
     bench.ready();
 }
 
-/// APIs that may get no response soon: produce with acks=0, fetch with a long wait, join and sync, which wait for other
-/// members.
+/// APIs that may get no response soon: produce with acks=0, fetch with a long wait, join and sync,
+/// which wait for other members.
 fn may_wait(key: i16) -> bool {
     [
         ApiKey::Produce,

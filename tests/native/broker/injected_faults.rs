@@ -1,4 +1,5 @@
-//! A fault that names a partition or a group fails only that part of a request, in every API and version that has one.
+//! A fault that names a partition or a group fails only that part of a request, in every API and
+//! version that has one.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -153,7 +154,8 @@ fn with_partitions(key: ApiKey, version: i16, named: &Named<'_>) -> Request {
     request
 }
 
-/// A request that names `GROUP` wherever the API allows it, between two other groups if the API is batched.
+/// A request that names `GROUP` wherever the API allows it, between two other groups if the API is
+/// batched.
 fn with_groups(key: ApiKey, version: i16, named: &Named<'_>) -> Request {
     macro_rules! three {
         ($list:expr $(, $id:ident)?) => {{
@@ -187,7 +189,8 @@ fn with_groups(key: ApiKey, version: i16, named: &Named<'_>) -> Request {
     request
 }
 
-/// The value of one of `fields` in each struct of a response that has one, and whether the struct has the injected error.
+/// The value of one of `fields` in each struct of a response that has one, and whether the struct
+/// has the injected error.
 fn entries(response: &Response, fields: &[&str]) -> Vec<(String, bool)> {
     let mut open = vec![String::new()];
     let mut structs = Vec::new();
@@ -307,8 +310,8 @@ fn only_the_named_partition_gets_the_error() {
         );
         assert_eq!(clear(), 0);
     }
-    // Without a fault, only responses of share groups lack partitions: some APIs serve only the first one, and the others
-    // have no records, no session or no group here.
+    // Without a fault, only responses of share groups lack partitions: some APIs serve only the
+    // first one, and the others have no records, no session or no group here.
     assert!(
         fewer.iter().all(|key| format!("{key:?}").contains("Share")),
         "{fewer:?}"

@@ -1,5 +1,5 @@
-//! Internal topics are created with the same configs as in Apache Kafka, whether a client or a coordinator needs them
-//! first.
+//! Internal topics are created with the same configs as in Apache Kafka, whether a client or a
+//! coordinator needs them first.
 
 use crate::support::{Bench, START, configs};
 use tabmq::protocol::messages::{CreateTopicsRequest, MetadataResponse};
@@ -116,7 +116,8 @@ fn no_topic_can_have_the_name_of_the_metadata_log() {
     let mut bench = Bench::new(1, 1);
     bench.ready();
     let name = "__cluster_metadata";
-    // The controller handles the two topics in this order, so when the second exists, the first has been refused.
+    // The controller handles the two topics in this order, so when the second exists, the first has
+    // been refused.
     metadata(&mut bench, &[name, "asked-for-later"]);
     bench.settled("asked-for-later", 1, 1);
     assert_eq!(

@@ -253,7 +253,8 @@ fn a_client_that_creates_and_deletes_too_many_partitions_is_refused_until_its_qu
         let (error, throttled, _) = ask(&mut bench, more.into());
         assert_eq!(error, THROTTLING_QUOTA_EXCEEDED, "{name}");
         assert!((3_900..=4_001).contains(&throttled), "{throttled} ms");
-        // The connection waits until there are tokens again; a deletion costs as many as the topic has partitions.
+        // The connection waits until there are tokens again; a deletion costs as many as the topic
+        // has partitions.
         let doomed = delete_topics_request::DeleteTopicState::default()
             .with_name(Some(TopicName(text(name))));
         let delete = DeleteTopicsRequest::default()

@@ -1,4 +1,5 @@
-//! All brokers end, storage is damaged or deleted, and they start again: a record survives while one replica has it.
+//! All brokers end, storage is damaged or deleted, and they start again: a record survives while
+//! one replica has it.
 
 use tabmq::event::ClusterEvent;
 use tabmq::log::io::IoOp;

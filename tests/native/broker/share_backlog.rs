@@ -1,4 +1,5 @@
-//! A share group works off a backlog: the broker reads each byte of storage about once, and members need few requests.
+//! A share group works off a backlog: the broker reads each byte of storage about once, and members
+//! need few requests.
 
 use std::collections::BTreeSet;
 
@@ -225,7 +226,8 @@ impl Run {
     }
 }
 
-/// Lets the members work, and checks what they get and how much storage is read for it. Also gives the finished records.
+/// Lets the members work, and checks what they get and how much storage is read for it. Also gives
+/// the finished records.
 fn work_off(case: Case) -> (Cost, BTreeSet<(i32, i64)>, Run) {
     let mut run = Run::with_backlog(case);
     let (mut cost, mut finished) = (Cost::default(), BTreeSet::new());

@@ -37,7 +37,8 @@ fn fetch(bench: &Bench, member: String, partitions: Range<i32>) -> ShareFetchReq
         .with_topics(vec![topic])
 }
 
-/// A broker with `PARTITIONS` partitions. Each member waits for more bytes than will come, in `each` of them.
+/// A broker with `PARTITIONS` partitions. Each member waits for more bytes than will come, in
+/// `each` of them.
 fn waiting_members(members: i32, each: i32) -> Bench {
     let mut bench = Bench::new(1, 1);
     bench.ready();
@@ -71,7 +72,8 @@ fn waiting_members(members: i32, each: i32) -> Bench {
     bench
 }
 
-/// The searches for ten seconds of ticks, for a produce, and for the fetch of one more member that gets its record.
+/// The searches for ten seconds of ticks, for a produce, and for the fetch of one more member that
+/// gets its record.
 fn work(mut bench: Bench) -> [u64; 3] {
     let start = SEARCHES.get();
     bench.world.run_for(Duration::from_secs(10));

@@ -1,5 +1,5 @@
-//! An idle cluster sleeps: its brokers exchange nothing. It takes records at once, notices a failure as soon as a busy
-//! one does, and keeps the timers of its logs.
+//! An idle cluster sleeps: its brokers exchange nothing. It takes records at once, notices a
+//! failure as soon as a busy one does, and keeps the timers of its logs.
 
 use crate::support::{self, Bench};
 use tabmq::event::ClusterEvent;

@@ -219,7 +219,8 @@ fn the_lowest_voter_does_not_disturb_the_leader_of_a_cluster_that_it_joins() {
         assert!(before.0.is_some());
         let events_before = world.events().len();
 
-        // It joins for the first time, with a log that is as long as the leader's, and without its storage.
+        // It joins for the first time, with a log that is as long as the leader's, and without its
+        // storage.
         world.join(configs(3).remove(0));
         world.run_for(ms(3000));
         world.crash(lowest);
@@ -250,7 +251,8 @@ fn a_leader_whose_storage_is_slow_takes_the_first_record_of_a_new_topic() {
     let slow = BrokerId(3);
     bench.world.slow_storage(slow, ms(40));
 
-    // The response would wait for the slow broker. Another client finds the topic in the controller's metadata before that.
+    // The response would wait for the slow broker. Another client finds the topic in the
+    // controller's metadata before that.
     let topic = create_topics_request::CreatableTopic::default()
         .with_name(messages::TopicName(TOPIC.into()))
         .with_num_partitions(3)
@@ -426,7 +428,8 @@ fn a_reset_begins_by_serving_the_requests_that_wait() {
     assert_eq!(world.now(), held_at);
 }
 
-/// The errors of another client's transactions, each of which begins as soon as the last one has ended.
+/// The errors of another client's transactions, each of which begins as soon as the last one has
+/// ended.
 fn errors_of_transactions(has_test_profile: bool) -> Vec<i16> {
     let mut bench = start(1, &[1, 2, 3], ms(0), Latencies::default());
     produce_first_records(&mut bench);

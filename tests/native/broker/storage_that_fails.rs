@@ -1,5 +1,5 @@
-//! Requests that wait for a failed write get the error at once, not at their timeout. Deletions work when the storage is
-//! full.
+//! Requests that wait for a failed write get the error at once, not at their timeout. Deletions
+//! work when the storage is full.
 
 use crate::support::Bench;
 use tabmq::log::io::IoError;

@@ -1,5 +1,6 @@
-//! A broker that was frozen (a suspended tab, a sleeping laptop) checks its role before it acts. If another broker has
-//! become leader, it acknowledges nothing, serves no consumer, and soon becomes a follower.
+//! A broker that was frozen (a suspended tab, a sleeping laptop) checks its role before it acts. If
+//! another broker has become leader, it acknowledges nothing, serves no consumer, and soon becomes
+//! a follower.
 
 use crate::support;
 use crate::support::Bench;

@@ -1,6 +1,6 @@
-//! Transactions as clients see them: what is committed becomes visible as a whole, what is aborted never (KIP-98, KIP-890).
-//! Each test runs with both kinds of clients: those that name their partitions first, and those that don't
-//! (`transaction.version` 2).
+//! Transactions as clients see them: what is committed becomes visible as a whole, what is aborted
+//! never (KIP-98, KIP-890). Each test runs with both kinds of clients: those that name their
+//! partitions first, and those that don't (`transaction.version` 2).
 
 use crate::support::Bench;
 use tabmq::protocol::messages::*;
@@ -453,7 +453,8 @@ fn a_decided_transaction_is_completed_by_the_next_coordinator() {
     }
 }
 
-/// Kafka's clients abort after this error, and go on with a new epoch. After PRODUCER_FENCED they would give up.
+/// Kafka's clients abort after this error, and go on with a new epoch. After PRODUCER_FENCED they
+/// would give up.
 #[test]
 fn a_producer_whose_transaction_took_too_long_learns_that_its_epoch_is_old() {
     for client in CLIENTS {

@@ -1,5 +1,5 @@
-//! An admin removes a voter from the quorum and adds another broker. When the request is answered, the change is
-//! committed and all brokers know it.
+//! An admin removes a voter from the quorum and adds another broker. When the request is answered,
+//! the change is committed and all brokers know it.
 
 use crate::support::Bench;
 use tabmq::client::{Admin, AdminCall, ClientOptions};
@@ -106,8 +106,8 @@ fn an_admin_can_remove_a_voter_and_add_another() {
     assert_eq!(rig.voters(), [1, 3, 4]);
 }
 
-/// The leader must ask the current voters. If it asked the old ones, a new voter's answer would be missing, and it
-/// would never act again.
+/// The leader must ask the current voters. If it asked the old ones, a new voter's answer would be
+/// missing, and it would never act again.
 #[test]
 fn a_frozen_leader_acts_again_although_the_voters_change_before_they_confirm_it() {
     let mut rig = Rig::new(4);

@@ -304,8 +304,8 @@ fn an_admin_manages_topics_configs_and_groups_through_any_broker() {
     }
 }
 
-/// `describeGroups` and programs ask for many things at once. This test ends only if a call does not move all that wait:
-/// otherwise it takes an hour.
+/// `describeGroups` and programs ask for many things at once. This test ends only if a call does
+/// not move all that wait: otherwise it takes an hour.
 #[test]
 fn five_thousand_calls_made_at_once_are_all_answered() {
     let mut rig = Rig::new(1);

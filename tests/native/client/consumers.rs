@@ -44,7 +44,8 @@ fn two_consumers_divide_the_partitions_and_one_takes_over_when_the_other_leaves(
                     "seed {seed}: close"
                 );
             }
-            // Its page is closed: processed offsets are still committed, without waiting for a response.
+            // Its page is closed: processed offsets are still committed, without waiting for a
+            // response.
             2 => {
                 a.consumer.call(&mut rig.bench.world, ConsumerCall::Depart);
                 rig.clients.silence(&a.consumer);
@@ -259,7 +260,8 @@ fn a_consumer_without_a_group_reads_all_partitions_including_new_ones() {
     assert_eq!(error.kind, FailureKind::Invalid);
 }
 
-/// KIP-62: heartbeats continue while a handler is stuck, so `max.poll.interval.ms` must remove the member.
+/// KIP-62: heartbeats continue while a handler is stuck, so `max.poll.interval.ms` must remove the
+/// member.
 #[test]
 fn a_member_that_keeps_a_batch_too_long_leaves_the_group_until_it_returns_the_batch() {
     for seed in 0..10 {
@@ -881,7 +883,8 @@ fn a_seek_right_after_the_start_wins_over_where_reading_would_begin() {
     }
 }
 
-/// Otherwise two handlers would work on one partition, and the end of the first would pass for that of the second.
+/// Otherwise two handlers would work on one partition, and the end of the first would pass for that
+/// of the second.
 #[test]
 fn a_partition_that_was_lost_is_handed_out_again_when_the_host_has_given_its_batch_back() {
     let mut rig = Rig::with_topic(7, 1);

@@ -1,5 +1,6 @@
-//! A link between a client and the brokers that can be slow, lose requests, change responses, and make the brokers look like an
-//! older Kafka. It then panics at a request that would harm that Kafka.
+//! A link between a client and the brokers that can be slow, lose requests, change responses, and
+//! make the brokers look like an older Kafka. It then panics at a request that would harm that
+//! Kafka.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,7 +29,8 @@ pub enum Release {
 pub const RELEASES: [Release; 4] = [Release::V3_0, Release::V3_5, Release::V3_9, Release::V4_1];
 
 impl Release {
-    /// The newest version of an API that this client may use, from the release's schemas; -1 if there is none.
+    /// The newest version of an API that this client may use, from the release's schemas; -1 if
+    /// there is none.
     fn newest(self, api: ApiKey) -> i16 {
         use ApiKey::*;
         let all = i16::MAX;
@@ -93,7 +95,8 @@ pub struct Link {
     /// The host of the last request of each API.
     pub hosts: BTreeMap<ApiKey, String>,
     pub requests: Vec<(Instant, RequestFrame)>,
-    /// What the coordinator has confirmed since the last EndTxn or InitProducerId: partitions, and groups with -1.
+    /// What the coordinator has confirmed since the last EndTxn or InitProducerId: partitions, and
+    /// groups with -1.
     pub added: BTreeSet<(String, i32)>,
 }
 

@@ -81,8 +81,8 @@ impl Load {
         self.gather();
     }
 
-    /// Checks that every acknowledged record is in the log, that no record is there twice, and that the records of a
-    /// key have the order of their calls.
+    /// Checks that every acknowledged record is in the log, that no record is there twice, and that
+    /// the records of a key have the order of their calls.
     pub fn check(&self, rig: &mut Rig, partitions: i32) {
         let seed = rig.seed;
         let logs = rig.logs(partitions);

@@ -48,7 +48,8 @@ impl Busy {
         SEARCHES.get() - start
     }
 
-    /// The least work of several tries, since now and then the metadata is asked for, and the checkpoint is written.
+    /// The least work of several tries, since now and then the metadata is asked for, and the
+    /// checkpoint is written.
     fn least(&mut self, work: impl Fn(&mut Self) -> u64) -> u64 {
         (0..4)
             .map(|_| (work(self), self.wait(300)).0)

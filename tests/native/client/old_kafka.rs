@@ -1,4 +1,5 @@
-//! The clients with brokers from Kafka 3.0 on: transactions never hang, and what a broker lacks is named at once.
+//! The clients with brokers from Kafka 3.0 on: transactions never hang, and what a broker lacks is
+//! named at once.
 
 use std::collections::BTreeMap;
 
@@ -122,7 +123,8 @@ fn the_next_transaction_follows_a_change_of_the_transaction_version() {
     let (producer, link) = rig.behind(Link::default(), producer());
     let mut outcomes = BTreeMap::new();
     for (round, is_classic) in [true, false, true].into_iter().enumerate() {
-        // The client hears of features when it connects. One more transaction has the earlier protocol.
+        // The client hears of features when it connects. One more transaction has the earlier
+        // protocol.
         link.borrow_mut().change = Some(Box::new(move |response| {
             if let (Response::ApiVersions(body), true) = (response, is_classic) {
                 body.finalized_features.clear();
@@ -222,7 +224,8 @@ fn classic_transactions_stay_whole_whatever_fails_or_is_lost() {
     }
 }
 
-/// Before Kafka 3.6, only a marker with a newer epoch keeps such a write from beginning a transaction that never ends.
+/// Before Kafka 3.6, only a marker with a newer epoch keeps such a write from beginning a
+/// transaction that never ends.
 #[test]
 fn a_write_that_may_arrive_after_its_transaction_is_fenced() {
     for (lost, topic) in [

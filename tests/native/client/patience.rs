@@ -66,7 +66,8 @@ pub fn poll(rig: &mut Rig, consumer: &Handle<Linked<Consumer>>, wait: Duration) 
     batches.iter().map(|batch| batch.records.len()).sum()
 }
 
-/// Checks that attempts have slowed down to about one a second during the last 20 s, and don't keep time.
+/// Checks that attempts have slowed down to about one a second during the last 20 s, and don't keep
+/// time.
 fn check_backoff(what: &str, times: &[Instant], now: Instant) {
     let late: Vec<Instant> = times
         .iter()

@@ -1,4 +1,5 @@
-//! Producers: acknowledged records are in the log once and in order, and every call ends by its deadline.
+//! Producers: acknowledged records are in the log once and in order, and every call ends by its
+//! deadline.
 
 use tabmq::client::*;
 use tabmq::protocol::ErrorCode;
@@ -35,8 +36,8 @@ fn records_acknowledged_while_a_leader_crashes_are_there_once_and_in_order() {
     assert!(slowest < ms(2500), "{slowest:?}");
 }
 
-/// A page may send once in each task, long before a broker answers. This test ends only if a call does not look at all
-/// that wait: otherwise it takes hours.
+/// A page may send once in each task, long before a broker answers. This test ends only if a call
+/// does not look at all that wait: otherwise it takes hours.
 #[test]
 fn two_hundred_thousand_sends_before_the_first_answer_are_delivered_in_order() {
     const SENDS: i64 = 200_000;
@@ -324,7 +325,8 @@ fn a_producer_gets_its_id_from_another_broker_when_the_one_it_asked_hangs() {
     }
 }
 
-/// The producer refreshes its metadata often, and not from brokers to which it has just lost the connection.
+/// The producer refreshes its metadata often, and not from brokers to which it has just lost the
+/// connection.
 #[test]
 fn a_producer_finds_a_leader_soon_after_it_is_elected() {
     for seed in 1..=20 {

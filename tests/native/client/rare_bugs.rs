@@ -1,4 +1,5 @@
-//! Scenarios for known bugs that the simulator seldom reaches (`Mutation::RARE`). Each runs without its bug and with it.
+//! Scenarios for known bugs that the simulator seldom reaches (`Mutation::RARE`). Each runs without
+//! its bug and with it.
 
 use bytes::Bytes;
 use tabmq::broker::{Conn, Input};
@@ -150,7 +151,8 @@ fn a_partition_that_appears_between_two_assignments_of_one_generation_is_assigne
         start(rig, &consumer);
         let syncs = || link.borrow().times(ApiKey::SyncGroup).len();
         rig.run_until(ms(5000), "an assignment", |_| syncs() == 1);
-        // The coordinator can't replicate the first assignment until the member has reconnected and sent another.
+        // The coordinator can't replicate the first assignment until the member has reconnected and
+        // sent another.
         let (ids, coordinator) = (rig.bench.world.ids(), rig.coordinator());
         let follower = *ids
             .iter()

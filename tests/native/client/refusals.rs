@@ -1,4 +1,5 @@
-//! Each client, with each request that it sends refused, missing or old. It reports that at once, or does without.
+//! Each client, with each request that it sends refused, missing or old. It reports that at once,
+//! or does without.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -539,7 +540,8 @@ fn each_client_reports_a_fatal_error_of_each_request_at_once_with_its_resource()
     let mut table = Table::new();
     for case in cases() {
         for api in table.apis(&case) {
-            // As in Java's client, a consumer waits for a topic that has another error: somebody may still create it.
+            // As in Java's client, a consumer waits for a topic that has another error: somebody
+            // may still create it.
             let other = (api != Metadata).then_some(ErrorCode::InvalidRequest);
             let codes = denials(&case, api)
                 .iter()

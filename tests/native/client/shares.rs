@@ -48,8 +48,8 @@ impl Worker {
         }
     }
 
-    /// Rejects each record whose number ends with 3, releases each whose number ends with 7 at its first delivery, and accepts
-    /// all others.
+    /// Rejects each record whose number ends with 3, releases each whose number ends with 7 at its
+    /// first delivery, and accepts all others.
     fn turn(&mut self, rig: &mut Rig) {
         let world = &mut rig.bench.world;
         for (delivery, outcome) in self.in_hand.drain(..) {
@@ -234,7 +234,8 @@ fn a_shared_record_and_an_idle_second_take_no_more_work_with_many_partitions() {
             (SEARCHES.get() - start, worker.accepted.len())
         };
         wait(&mut rig, 500);
-        // The least of several tries, since now and then the metadata is asked for, and the checkpoint is written.
+        // The least of several tries, since now and then the metadata is asked for, and the
+        // checkpoint is written.
         let tries = (1..=4).map(|sent| {
             let last = ProducerRecord {
                 partition: Some(partitions - 1),

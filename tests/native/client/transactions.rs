@@ -71,7 +71,8 @@ pub fn transact(
     }
 }
 
-/// Each value is in all partitions or in none, as its transaction ended, and no transaction is left open.
+/// Each value is in all partitions or in none, as its transaction ended, and no transaction is left
+/// open.
 pub fn check(rig: &mut Rig, outcomes: &BTreeMap<String, Outcome>, seed: u64) {
     rig.heal(PARTITIONS as usize);
     rig.run_for(ms(10_000));
@@ -286,7 +287,8 @@ fn a_consumer_gets_the_records_of_committed_transactions_and_with_read_uncommitt
     for producer in [&first, &second] {
         rig.answer(producer, ProducerCall::Begin, ms(5000)).unwrap();
     }
-    // Two transactions at once, and the records of one producer in an aborted and in a committed one.
+    // Two transactions at once, and the records of one producer in an aborted and in a committed
+    // one.
     for (producer, value) in [
         (&first, "aborted"),
         (&second, "committed"),
@@ -354,7 +356,8 @@ fn a_record_that_never_got_into_a_batch_fails_the_commit() {
         .unwrap();
 }
 
-/// A call of a transaction, which may have to wait for metadata or fail. Records that it sends to `TOPIC` have `value`.
+/// A call of a transaction, which may have to wait for metadata or fail. Records that it sends to
+/// `TOPIC` have `value`.
 pub fn any_call(rng: &mut Rng, value: &str) -> ProducerCall {
     let one = |partition| {
         vec![ProducerRecord {

@@ -1,5 +1,6 @@
-//! While nothing fails, an event wakes each step of a client. The clients here never get a `Tick`, so a step that waits for
-//! one of their timers does not end. On instant links and storage, a step must take no time, so no broker's timer fires either.
+//! While nothing fails, an event wakes each step of a client. The clients here never get a `Tick`,
+//! so a step that waits for one of their timers does not end. On instant links and storage, a step
+//! must take no time, so no broker's timer fires either.
 
 use tabmq::client::*;
 use tabmq::event::ClusterEvent;
@@ -13,7 +14,8 @@ use super::rig::*;
 use super::transactions::options_for;
 use crate::support::{self, Bench};
 
-/// The limit of a step with latencies. It is below a fetch's wait, whose end would start a turn of the client.
+/// The limit of a step with latencies. It is below a fetch's wait, whose end would start a turn of
+/// the client.
 const SLOW_STEP: Duration = Duration::from_millis(190);
 
 /// A client whose host has no timer.
@@ -47,7 +49,8 @@ struct Cluster {
     step_limit: Duration,
 }
 
-/// Runs a test on one and on three brokers. Random latencies vary the order in which the brokers learn of a change.
+/// Runs a test on one and on three brokers. Random latencies vary the order in which the brokers
+/// learn of a change.
 fn on_each_cluster(test: impl Fn(&mut Cluster)) {
     let instant = Latencies {
         network_max: Duration::ZERO,
@@ -515,7 +518,8 @@ fn a_copy_in_a_transaction() {
             },
         );
 
-        // The copier waits for the record that completes its transaction, which the coordinator writes within 10 ms.
+        // The copier waits for the record that completes its transaction, which the coordinator
+        // writes within 10 ms.
         cluster.step_limit = cluster.step_limit.max(ms(10));
         cluster.call(
             &copier,

@@ -1,4 +1,5 @@
-//! Exports a topic as Kafka's files and imports it under another name, through the protocol, in virtual time.
+//! Exports a topic as Kafka's files and imports it under another name, through the protocol, in
+//! virtual time.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;

@@ -1,5 +1,5 @@
-//! Kafka's log files: exported files can be read again. Truncated, changed, mixed up or foreign files are refused as a
-//! whole, with the name of the file and the position of the error.
+//! Kafka's log files: exported files can be read again. Truncated, changed, mixed up or foreign
+//! files are refused as a whole, with the name of the file and the position of the error.
 
 use std::collections::BTreeMap;
 
@@ -77,7 +77,8 @@ fn log(start: i64, plans: &[Plan]) -> Vec<Bytes> {
     each.collect()
 }
 
-/// The files of a partition, written from fetch responses of `fetch_bytes`, which may end within a batch.
+/// The files of a partition, written from fetch responses of `fetch_bytes`, which may end within a
+/// batch.
 fn written(
     partition: i32,
     start: i64,
@@ -171,7 +172,8 @@ proptest! {
             let sizes: Vec<usize> = batches(bytes).map(|found| found.unwrap().1.len()).collect();
             prop_assert!(bytes.len() as u64 <= segment_bytes || sizes.len() == 1, "{path}: {sizes:?}");
         }
-        // Looks up an offset like a broker: the last index entry at or below it must point at or before its batch.
+        // Looks up an offset like a broker: the last index entry at or below it must point at or
+        // before its batch.
         for path in &facts.partitions[0].logs {
             let base: i64 = path[9..29].parse().unwrap();
             let (log, index) = (&files[path], &files[&path.replace(".log", ".index")]);
@@ -220,7 +222,8 @@ proptest! {
         match read(&changed) {
             // A higher base offset of a file's last batch is noticed in the next file.
             Err(error) => prop_assert!(error.file >= **path || error.file.contains("index"), "{error}"),
-            // A changed base offset may leave a gap, as compaction does. The records must be the same.
+            // A changed base offset may leave a gap, as compaction does. The records must be the
+            // same.
             Ok(facts) => prop_assert_eq!(records(&changed, &facts), records(&files, &read(&files).unwrap())),
         }
     }
@@ -327,7 +330,8 @@ fn zeros_at_the_end_of_a_preallocated_segment_are_accepted() {
         files.insert(LOG.to_owned(), padded);
         assert_eq!(read(&files).unwrap(), whole);
     }
-    // A few zeros may be the rest of another batch. These and other bytes are refused at their beginning.
+    // A few zeros may be the rest of another batch. These and other bytes are refused at their
+    // beginning.
     files.insert(
         LOG.to_owned(),
         Bytes::from([&files[LOG][..size], &[0; 7]].concat()),

@@ -1,4 +1,5 @@
-//! No request stops a broker. Each limit is tried just below and just above, on brokers in virtual time.
+//! No request stops a broker. Each limit is tried just below and just above, on brokers in virtual
+//! time.
 
 mod batches;
 mod metadata;
@@ -33,7 +34,8 @@ fn refused(error: ErrorCode, message: &str) -> Outcome {
     Err((error, message.to_owned()))
 }
 
-/// Messages and storage take no time, so that time passes only while brokers pause between steps of heavy work.
+/// Messages and storage take no time, so that time passes only while brokers pause between steps of
+/// heavy work.
 fn cluster(brokers: i32) -> Bench {
     let mut configs = support::configs(brokers);
     for config in &mut configs {

@@ -1,6 +1,7 @@
-//! A compacted log on storage agrees with a simple model, a list of records: the latest value of each key is there, no
-//! record above the compacted part is missing, and every record was appended. During compactions there are appends,
-//! failed writes, truncations, deletions of old records, and crashes between any two storage operations.
+//! A compacted log on storage agrees with a simple model, a list of records: the latest value of
+//! each key is there, no record above the compacted part is missing, and every record was appended.
+//! During compactions there are appends, failed writes, truncations, deletions of old records, and
+//! crashes between any two storage operations.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -20,7 +21,8 @@ use tabmq::types::{Compression, LeaderEpoch, LogId, Offset, ProducerEpoch, Produ
 
 #[derive(Debug, Clone)]
 enum Op {
-    /// A batch of records with these keys. Every third one is a tombstone. `producer`: an idempotent one, if any.
+    /// A batch of records with these keys. Every third one is a tombstone. `producer`: an
+    /// idempotent one, if any.
     Append {
         keys: Vec<u8>,
         value_bytes: usize,
@@ -202,7 +204,8 @@ impl World {
                 }
             }
             Err(AppendError::StorageFailed | AppendError::Truncating) => {}
-            // The producer's last records were truncated. A real producer would notice, and start over.
+            // The producer's last records were truncated. A real producer would notice, and start
+            // over.
             Err(AppendError::OutOfOrderSequence { expected, .. }) => {
                 let id = producer.expect("an idempotent producer");
                 self.sequences.insert(id, expected.unwrap_or_default());
@@ -517,8 +520,8 @@ fn a_cleaning_with_a_small_buffer_continues_where_the_last_one_ended() {
     );
 }
 
-/// A case found by the random test: the truncation waits for a step of the cleaning, and so many records are appended
-/// after it that the row of the cleaned segment is not written again.
+/// A case found by the random test: the truncation waits for a step of the cleaning, and so many
+/// records are appended after it that the row of the cleaned segment is not written again.
 #[test]
 fn a_truncation_that_waits_for_a_cleaning_keeps_its_results() {
     let append = |keys: &[u8], value_bytes| Op::Append {

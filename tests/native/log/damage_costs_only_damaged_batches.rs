@@ -1,4 +1,5 @@
-//! A partition's log whose chunks or segment rows are deleted, cut or changed, as the rows of a database may be.
+//! A partition's log whose chunks or segment rows are deleted, cut or changed, as the rows of a
+//! database may be.
 
 use std::cell::RefCell;
 use std::pin::pin;

@@ -1,4 +1,5 @@
-//! `open_logs`, as a host calls it: it finds all of each log, and reads little if the logs have checkpoints.
+//! `open_logs`, as a host calls it: it finds all of each log, and reads little if the logs have
+//! checkpoints.
 
 use std::cell::RefCell;
 use std::pin::pin;

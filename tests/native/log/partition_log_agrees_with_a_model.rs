@@ -1,6 +1,6 @@
-//! A partition log on storage agrees with a simple model, a list of batches, through rolls, truncations, deletions,
-//! failed writes, and crashes between any two storage operations. After every step, a restarted broker would find
-//! everything that the log reports as durable.
+//! A partition log on storage agrees with a simple model, a list of batches, through rolls,
+//! truncations, deletions, failed writes, and crashes between any two storage operations. After
+//! every step, a restarted broker would find everything that the log reports as durable.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -29,8 +29,8 @@ enum Op {
         value_bytes: usize,
         new_epoch: bool,
     },
-    /// An append by an idempotent producer. `step`: 0 continues the sequence, 1 repeats an earlier batch, 2 leaves a
-    /// gap, 3 increments the epoch.
+    /// An append by an idempotent producer. `step`: 0 continues the sequence, 1 repeats an earlier
+    /// batch, 2 leaves a gap, 3 increments the epoch.
     AppendIdempotent {
         producer: i64,
         step: u8,
@@ -134,7 +134,8 @@ struct World {
     storage: FaultyStorage,
     submitted: VecDeque<IoOp>,
     executed: VecDeque<IoResult>,
-    /// Every batch since the log was created or emptied, including deleted ones, without truncated ones.
+    /// Every batch since the log was created or emptied, including deleted ones, without truncated
+    /// ones.
     model: Vec<Stored>,
     log_start: Offset,
     epoch: i32,
@@ -216,7 +217,8 @@ impl World {
                     .truncate_fully_and_start_at(Offset(i64::from(offset)));
                 self.model.clear();
                 self.log_start = Offset(i64::from(offset));
-                // Waits for the storage, because the model can't predict the result of a crash before this is committed.
+                // Waits for the storage, because the model can't predict the result of a crash
+                // before this is committed.
                 self.submit();
                 self.settle();
             }
@@ -240,7 +242,8 @@ impl World {
         self.check();
     }
 
-    /// If the batch that contains the log start was truncated, the log start moves back to the log end.
+    /// If the batch that contains the log start was truncated, the log start moves back to the log
+    /// end.
     fn sink_log_start(&mut self) {
         if !self.log.is_truncating() {
             self.log_start = self.log_start.min(self.model_end());
@@ -384,7 +387,8 @@ impl World {
         }
     }
 
-    /// The producer's epoch and last five batches (last sequence, last offset, offset delta) according to the model.
+    /// The producer's epoch and last five batches (last sequence, last offset, offset delta)
+    /// according to the model.
     fn producer_in_model(&self, producer: i64) -> Option<ProducerInModel> {
         let mut found: Option<ProducerInModel> = None;
         for stored in &self.model {
@@ -529,7 +533,8 @@ impl World {
             .max(self.log.latest_epoch().map_or(0, |epoch| epoch.0));
     }
 
-    /// The stored batches of the segments from `first` on. Older chunks are about to be deleted, and may be incomplete.
+    /// The stored batches of the segments from `first` on. Older chunks are about to be deleted,
+    /// and may be incomplete.
     fn stored(&self, first: Offset) -> Vec<Stored> {
         let mut all = Vec::new();
         for chunk in self

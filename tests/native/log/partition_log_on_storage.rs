@@ -1,4 +1,5 @@
-//! A partition log on storage: opening a damaged log, failed writes, rolling segments, and appends that a leader refuses.
+//! A partition log on storage: opening a damaged log, failed writes, rolling segments, and appends
+//! that a leader refuses.
 
 use std::collections::BTreeSet;
 
@@ -42,7 +43,8 @@ fn settle(log: &mut PartitionLog, storage: &mut FaultyStorage) {
     }
 }
 
-/// A log with two chunks: one with three batches of two records, one with three batches of three records.
+/// A log with two chunks: one with three batches of two records, one with three batches of three
+/// records.
 fn filled(config: &LogConfig) -> FaultyStorage {
     let mut storage = FaultyStorage::default();
     let (mut log, _) = open(&mut storage, config);
@@ -301,7 +303,8 @@ fn a_segment_whose_batches_were_not_written_has_only_the_epochs_of_existing_batc
     log.append_as_leader(&batch_of(2), LeaderEpoch(0), NOW)
         .expect("appends");
     settle(&mut log, &mut storage);
-    // Batches of a later epoch fill this segment and the next ones in a single write, which is interrupted.
+    // Batches of a later epoch fill this segment and the next ones in a single write, which is
+    // interrupted.
     while log.segments().len() < 4 {
         log.append_as_leader(&batch_of(2), LeaderEpoch(2), NOW)
             .expect("appends");
@@ -534,7 +537,8 @@ fn a_log_is_overdue_for_compaction_by_the_oldest_first_record_of_a_segment() {
     assert!(!overdue(9) && overdue(11));
 }
 
-/// A log whose segments have one chunk each, with two batches of two records, and are only in storage.
+/// A log whose segments have one chunk each, with two batches of two records, and are only in
+/// storage.
 fn closed_segments() -> (LogConfig, FaultyStorage) {
     let size = batch_of(2).len() as u64;
     let config = LogConfig {

@@ -1,7 +1,8 @@
 //! Kafka's own Java client does the same with these brokers as with Apache Kafka 4.4.0.
 //!
-//! `tests/clients/kafka/java/*.java` are the programs, and the `*.txt` beside them is what each prints with Kafka's brokers.
-//! `make compare` runs them with real Kafka brokers and writes the files anew.
+//! `tests/clients/kafka/java/*.java` are the programs, and the `*.txt` beside them is what each
+//! prints with Kafka's brokers. `make compare` runs them with real Kafka brokers and writes the
+//! files anew.
 
 use std::process::Command;
 

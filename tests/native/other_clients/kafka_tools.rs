@@ -1,7 +1,8 @@
 //! Kafka's command line tools print the same for these brokers as for Apache Kafka 4.4.0.
 //!
-//! `tests/clients/kafka/java/session.txt` has the commands and their output with Kafka's brokers. `make compare` runs the
-//! commands with real Kafka brokers, and prints a new session if it differs.
+//! `tests/clients/kafka/java/session.txt` has the commands and their output with Kafka's brokers.
+//! `make compare` runs the commands with real Kafka brokers, and prints a new session if it
+//! differs.
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Command, Stdio};
@@ -55,7 +56,8 @@ impl Tools {
         tools
     }
 
-    /// The output of a command. Repeats commands that check the progress of an operation until it is complete.
+    /// The output of a command. Repeats commands that check the progress of an operation until it
+    /// is complete.
     fn run(&mut self, command: &str) -> String {
         loop {
             let printed = self.run_once(command).expect("the tools are there");
@@ -123,7 +125,8 @@ impl Drop for Tools {
     }
 }
 
-/// Replaces what differs between clusters and runs: ids, folders, addresses, and the lines of stack traces.
+/// Replaces what differs between clusters and runs: ids, folders, addresses, and the lines of stack
+/// traces.
 fn same_everywhere(printed: &str, bootstrap: &str) -> String {
     let mut text = printed.replace(bootstrap, "BOOTSTRAP");
     for (before, after, name) in [
@@ -180,7 +183,8 @@ fn kafkas_own_brokers_lead_to_the_session() {
     let mut tools = Tools::start(&std::env::var("KAFKA").expect("KAFKA=host:port"));
     let mut changed = false;
     for (command, expected) in session() {
-        // Kafka's brokers learn of a change only after its response, and the order of an ISR varies.
+        // Kafka's brokers learn of a change only after its response, and the order of an ISR
+        // varies.
         std::thread::sleep(std::time::Duration::from_secs(2));
         let printed = tools.run(command).replace("Isr: 1,3", "Isr: 3,1");
         println!("$ {command}\n{printed}");

@@ -1,4 +1,5 @@
-//! Other people's clients, over TCP. They need Java or Python, so they are ignored unless `make test-more` runs them.
+//! Other people's clients, over TCP. They need Java or Python, so they are ignored unless
+//! `make test-more` runs them.
 
 mod kafka_clients;
 mod kafka_python;

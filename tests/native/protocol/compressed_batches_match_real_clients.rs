@@ -1,4 +1,5 @@
-//! Batches compressed by kafka-python, aiokafka and librdkafka are decoded correctly, with every codec.
+//! Batches compressed by kafka-python, aiokafka and librdkafka are decoded correctly, with every
+//! codec.
 
 use bytes::Bytes;
 use tabmq::protocol::batch::validate_batch;

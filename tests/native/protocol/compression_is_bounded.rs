@@ -1,4 +1,5 @@
-//! Compression round-trips. Hostile data gives an error, never a panic, and never takes more memory than the limit.
+//! Compression round-trips. Hostile data gives an error, never a panic, and never takes more memory
+//! than the limit.
 
 use std::io::Write;
 
@@ -94,8 +95,8 @@ fn data_cut_anywhere_is_an_error() {
         for at in 0..compressed.len() {
             match decompress(codec, &compressed[..at]) {
                 Err(_) => {}
-                // A snappy stream has no count of its blocks, so a cut between blocks is found only by the batch's
-                // record count.
+                // A snappy stream has no count of its blocks, so a cut between blocks is found only
+                // by the batch's record count.
                 Ok(bytes) => {
                     assert!(
                         codec == Compression::Snappy && text.starts_with(&bytes),
@@ -144,7 +145,8 @@ fn data_up_to_the_limit_is_accepted_and_a_byte_more_is_not() {
 
 #[test]
 fn a_claimed_size_without_data_is_refused_at_once() {
-    // Raw snappy that claims 4 GiB; a stream with such a block; a compression ratio that no block can have.
+    // Raw snappy that claims 4 GiB; a stream with such a block; a compression ratio that no block
+    // can have.
     let huge = [0xff, 0xff, 0xff, 0xff, 0x0f, 0];
     assert!(decompress(Compression::Snappy, &huge).is_err());
     let stream = [&b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01\0\0\0\x06"[..], &huge].concat();
@@ -270,7 +272,8 @@ fn put_varint(to: &mut Vec<u8>, value: usize) {
     to.push(rest as u8);
 }
 
-/// Prints a batch per codec as `codec hex`. tests/vectors/read_ours.py reads them with other clients.
+/// Prints a batch per codec as `codec hex`. tests/vectors/read_ours.py reads them with other
+/// clients.
 #[test]
 #[ignore = "for another program to read"]
 fn print_our_batches() {

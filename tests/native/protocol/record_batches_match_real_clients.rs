@@ -1,4 +1,5 @@
-//! Batches from kafka-python and kafkajs are decoded correctly, and encoded again to the same bytes.
+//! Batches from kafka-python and kafkajs are decoded correctly, and encoded again to the same
+//! bytes.
 
 use bytes::Bytes;
 use tabmq::client::murmur2;
@@ -205,7 +206,8 @@ fn batches_of_kafkajs_are_decoded() {
                     assert_eq!(names, ["trace", "again", "again"]);
                     assert_eq!(records[1].key, None);
                     assert_eq!(records[2].value, None);
-                    // Without idempotence kafkajs sends producer id -1, with epoch 0 and sequence 0.
+                    // Without idempotence kafkajs sends producer id -1, with epoch 0 and
+                    // sequence 0.
                     let producer = (name == "produce-7-idempotent").then_some(ProducerId(4711));
                     assert_eq!(header.producer_id, producer);
                     if producer.is_some() {

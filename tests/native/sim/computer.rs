@@ -1,5 +1,5 @@
-//! Simulates clusters on a computer that sleeps, sets its clock, and loses or stalls its storage. `Plan`, which the other tests
-//! run, lacks these faults.
+//! Simulates clusters on a computer that sleeps, sets its clock, and loses or stalls its storage.
+//! `Plan`, which the other tests run, lacks these faults.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;

@@ -1,5 +1,5 @@
-//! Tests the simulator itself: it finds each known bug (`src/base/mutation.rs`), when that is switched on, within the seeds that
-//! `simulation.rs` runs. `npm test bugs`
+//! Tests the simulator itself: it finds each known bug (`src/base/mutation.rs`), when that is
+//! switched on, within the seeds that `simulation.rs` runs. `npm test bugs`
 
 use super::seeds;
 
@@ -9,7 +9,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use tabmq::mutation::{Mutation, switch_on};
 use tabmq::sim::{Plan, run};
 
-/// Bugs that only a late seed finds. That seed is tried first, to save time; `--nocapture` prints those that find them.
+/// Bugs that only a late seed finds. That seed is tried first, to save time; `--nocapture` prints
+/// those that find them.
 const LATE: &[(Mutation, u64)] = &[
     (Mutation::VoteTwice, 10),
     (Mutation::EpochEndOffByOne, 10),

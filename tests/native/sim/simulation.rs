@@ -1,7 +1,8 @@
-//! Simulates clusters under faults with a fixed set of seeds. Each seed gives a different cluster, clients and faults.
-//! After every step all invariants are checked (`src/sim/kafka/invariants`). A failure prints the faults that cause it, and
-//! the command that replays it. `known_bugs_are_found.rs` guards fixed bugs better than a seed, which gives another run
-//! as soon as the workload changes.
+//! Simulates clusters under faults with a fixed set of seeds. Each seed gives a different cluster,
+//! clients and faults. After every step all invariants are checked (`src/sim/kafka/invariants`). A
+//! failure prints the faults that cause it, and the command that replays it.
+//! `known_bugs_are_found.rs` guards fixed bugs better than a seed, which gives another run as soon
+//! as the workload changes.
 
 use super::seeds;
 

@@ -1,5 +1,5 @@
-//! What the compiler does not check: the deterministic core uses no clock, randomness or I/O, and the files of a crate do
-//! not import each other in a circle.
+//! What the compiler does not check: the deterministic core uses no clock, randomness or I/O, and
+//! the files of a crate do not import each other in a circle.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -24,7 +24,8 @@ const BANNED: &[(&str, &str)] = &[
     ("wasm_bindgen", "an input from the host"),
 ];
 
-/// Existing circles of imports between the files and folders of a folder. When you have removed one, delete it here.
+/// Existing circles of imports between the files and folders of a folder. When you have removed
+/// one, delete it here.
 const CIRCLES: &[(&str, &[&str])] = &[
     ("base/config", &["brokers", "topics"]),
     ("kafka/controller", &["quotas", "record", "topics"]),
@@ -47,7 +48,8 @@ fn sources(dir: &Path, found: &mut Vec<PathBuf>) {
     }
 }
 
-/// Each line of code, with its position (`src/kafka/log/io.rs:7`) and its layer. Leaves out comments and tests.
+/// Each line of code, with its position (`src/kafka/log/io.rs:7`) and its layer. Leaves out
+/// comments and tests.
 fn code() -> Vec<(String, String, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     let mut files = Vec::new();
@@ -89,7 +91,8 @@ fn code() -> Vec<(String, String, String)> {
     code
 }
 
-/// The code of each module by its path: `["kafka/log", "io"]` is `src/kafka/log/io.rs`, and `["kafka/log"]` is its `lib.rs`.
+/// The code of each module by its path: `["kafka/log", "io"]` is `src/kafka/log/io.rs`, and
+/// `["kafka/log"]` is its `lib.rs`.
 fn modules() -> BTreeMap<Vec<String>, String> {
     let mut modules: BTreeMap<Vec<String>, String> = BTreeMap::new();
     for (place, _, line) in code() {
@@ -150,7 +153,8 @@ fn paths(text: &str) -> Vec<Vec<&str>> {
     }
 }
 
-/// The imports between the files and folders of one folder. Leaves out its `mod.rs`, which stands for the whole folder.
+/// The imports between the files and folders of one folder. Leaves out its `mod.rs`, which stands
+/// for the whole folder.
 fn neighbours(
     modules: &BTreeMap<Vec<String>, String>,
 ) -> BTreeMap<Vec<String>, BTreeMap<String, BTreeSet<String>>> {

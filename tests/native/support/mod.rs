@@ -83,7 +83,8 @@ impl Bench {
             });
     }
 
-    /// Runs until every running broker knows a leader and `in_sync` in-sync replicas for each partition.
+    /// Runs until every running broker knows a leader and `in_sync` in-sync replicas for each
+    /// partition.
     pub fn settled(&mut self, topic: &str, partitions: usize, in_sync: usize) {
         let name = TopicName::from(topic);
         self.world
@@ -123,7 +124,8 @@ impl Bench {
         self.ask_all(broker, version, vec![request]).remove(0)
     }
 
-    /// Sends requests of one API on a new connection, 1 ms apart, and only then waits for the responses.
+    /// Sends requests of one API on a new connection, 1 ms apart, and only then waits for the
+    /// responses.
     pub fn ask_all(
         &mut self,
         broker: BrokerId,

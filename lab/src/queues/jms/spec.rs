@@ -16,7 +16,8 @@ use crate::queues::spec::{CrashPoint, Number, OnFailure, PublisherSpec, WorkerSp
 use crate::service::{Kind, NAME_MAX, Service, Target};
 
 const SELECTOR_MAX: usize = 200;
-/// Headers that STOMP, the server or the Lab reads. A property of such a name would change the frame's meaning.
+/// Headers that STOMP, the server or the Lab reads. A property of such a name would change the
+/// frame's meaning.
 pub const RESERVED: [&str; 13] = [
     "ack",
     "browser",

@@ -1,4 +1,5 @@
-//! The client's side of STOMP 1.2: the frames that senders and receivers write, and those that they read.
+//! The client's side of STOMP 1.2: the frames that senders and receivers write, and those that they
+//! read.
 
 use bytes::Bytes;
 use tabmq_stomp::frame::{Frame, Splitter, Version, Writer};

@@ -1,5 +1,6 @@
-//! A subscription to a topic is a queue, which the server names anew for each connection unless it is durable. The Lab
-//! calls it `subscription://CLIENT` throughout, so that its figures and its place in the picture stay.
+//! A subscription to a topic is a queue, which the server names anew for each connection unless it
+//! is durable. The Lab calls it `subscription://CLIENT` throughout, so that its figures and its
+//! place in the picture stay.
 
 use std::collections::BTreeMap;
 

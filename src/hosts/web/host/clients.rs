@@ -1,10 +1,12 @@
 //! A broker's connections with its clients: a MessagePort for each.
 //!
-//! A client posts bytes (an `ArrayBuffer` or a `Uint8Array`), `null` to close the connection, and numbers: the bytes of responses that it has taken since
-//! its last report, first 0. For a client that posts no number, every response counts as taken when it is posted.
+//! A client posts bytes (an `ArrayBuffer` or a `Uint8Array`), `null` to close the connection, and
+//! numbers: the bytes of responses that it has taken since its last report, first 0. For a client
+//! that posts no number, every response counts as taken when it is posted.
 //!
-//! The broker posts bytes, and `null` when it closes the connection. To a client that came through TCP it also posts
-//! numbers: the bytes that it has read since the last one. It reads on when it has served the client's earlier requests.
+//! The broker posts bytes, and `null` when it closes the connection. To a client that came through
+//! TCP it also posts numbers: the bytes that it has read since the last one. It reads on when it
+//! has served the client's earlier requests.
 
 use std::cell::{Cell, RefCell};
 
@@ -55,7 +57,8 @@ struct ClientPort {
     tells: Cell<bool>,
     /// Bytes posted to a client that does not report, and not yet passed on to the broker.
     taken: Cell<usize>,
-    /// Bytes read, and not yet reported. `None` for a client that came another way than through TCP.
+    /// Bytes read, and not yet reported. `None` for a client that came another way than through
+    /// TCP.
     read: Option<Cell<usize>>,
     _on_message: Closure<dyn FnMut(MessageEvent)>,
 }
@@ -110,7 +113,8 @@ impl Clients {
             .collect()
     }
 
-    /// Turns a client's message into the broker's input. `None` if it closes a connection that is closed already.
+    /// Turns a client's message into the broker's input. `None` if it closes a connection that is
+    /// closed already.
     pub fn receive(&self, number: u64, data: &JsValue) -> Option<Input> {
         let view = data
             .dyn_ref::<ArrayBuffer>()
@@ -162,7 +166,8 @@ impl Clients {
         })
     }
 
-    /// Reports the bytes read to the clients that wait for it, unless the broker `is_behind` with their requests.
+    /// Reports the bytes read to the clients that wait for it, unless the broker `is_behind` with
+    /// their requests.
     pub fn report_read(&self, is_behind: impl Fn(Conn) -> bool) {
         self.to_report.borrow_mut().retain(|number| {
             let is_behind = is_behind(Conn::Client(*number));

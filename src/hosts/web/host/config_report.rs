@@ -1,5 +1,5 @@
-//! Tells the page which configs and quotas are set in the metadata log, whichever client has set them. The page warns about
-//! those that have no effect.
+//! Tells the page which configs and quotas are set in the metadata log, whichever client has set
+//! them. The page warns about those that have no effect.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -10,7 +10,8 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::Offset;
 use tabmq_broker::Broker;
 
-/// After a scan, the next one waits 1 ms for each of so many entries. This limits the share of time that scans take.
+/// After a scan, the next one waits 1 ms for each of so many entries. This limits the share of time
+/// that scans take.
 const ENTRIES_PER_MS: u64 = 50;
 
 /// The distinct names in use.

@@ -1,4 +1,5 @@
-//! Tells the page when a broker's storage begins to fail or does not answer, and when it works again.
+//! Tells the page when a broker's storage begins to fail or does not answer, and when it works
+//! again.
 
 use tabmq_base::coded;
 use tabmq_base::event::ClusterEvent;
@@ -9,9 +10,11 @@ use super::store::Store;
 use crate::clock;
 use crate::indexed_db::Pending;
 
-/// A broker repeats failed writes every second. Its storage works again after this many ms without a failure.
+/// A broker repeats failed writes every second. Its storage works again after this many ms without
+/// a failure.
 const QUIET_MS: u32 = 2000;
-/// A call that is pending for longer is a stall. A folder's calls block this thread: see `www/sdk/node/folder/stalls.js`.
+/// A call that is pending for longer is a stall. A folder's calls block this thread: see
+/// `www/sdk/node/folder/stalls.js`.
 const STALL_SECONDS: u32 = 5;
 
 /// What the storage's operations have shown. A full storage does not count as failing.

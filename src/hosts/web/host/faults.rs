@@ -1,4 +1,5 @@
-//! Injected faults: the names that a fault may have, and the way from a broker to the faults (www/sdk/broker/faults.js).
+//! Injected faults: the names that a fault may have, and the way from a broker to the faults
+//! (www/sdk/broker/faults.js).
 
 use std::cell::RefCell;
 

@@ -1,7 +1,8 @@
 //! Runs a broker's storage operations, and watches the room in its storage.
 //!
-//! Writes that arrive during a transaction go into the next one together. Reads run beside them (`storage::scheduler`).
-//! Between two transactions, and when nothing else is to do, the storage tidies up: it moves its journal and merges rows.
+//! Writes that arrive during a transaction go into the next one together. Reads run beside them
+//! (`storage::scheduler`). Between two transactions, and when nothing else is to do, the storage
+//! tidies up: it moves its journal and merges rows.
 
 use std::cell::{Cell, RefCell};
 use std::pin::Pin;
@@ -24,7 +25,8 @@ use super::page::Fence;
 use super::store::{Store, storage_estimate};
 use crate::clock;
 
-/// While storage is full it is asked this often whether it has room again: in general, and after a deletion.
+/// While storage is full it is asked this often whether it has room again: in general, and after a
+/// deletion.
 const LOOK_FOR_ROOM_MS: (u32, u32) = (1000, 100);
 /// Storage is idle after this many ms without an operation.
 const IDLE_MS: u32 = 1000;
@@ -213,8 +215,9 @@ impl Inner {
         }
     }
 
-    /// Reports the damage that the storage has found, and no log can: entries of the journal that do not say any more
-    /// whose records they had, and a folder's files that belong to no known log.
+    /// Reports the damage that the storage has found, and no log can: entries of the journal that
+    /// do not say any more whose records they had, and a folder's files that belong to no known
+    /// log.
     pub(super) fn tell_damage(&self) {
         let tell = |topic: &str, end, bytes_cut, why: Coded| {
             let (topic, partition, reason) =
@@ -248,7 +251,8 @@ impl Inner {
         }
     }
 
-    /// Tells the page when storage is full, and when it has room again; until then it is asked every second.
+    /// Tells the page when storage is full, and when it has room again; until then it is asked
+    /// every second.
     fn tell_space(&self) {
         let full = self.store.is_full();
         if !self.fenced.get() && self.io.told_full.replace(full) != full {

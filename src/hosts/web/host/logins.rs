@@ -39,7 +39,8 @@ pub fn accept_with_optional_login(
     broker.inner.broker.borrow_mut().offer_login(conn, nonce());
 }
 
-/// Keeps the queue server's topics, and those of these streams, from the clients that come through TCP.
+/// Keeps the queue server's topics, and those of these streams, from the clients that come through
+/// TCP.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = hideQueueTopics, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = hideQueueTopics))]
 pub fn hide_queue_topics(broker: &BrokerHost, streams: Vec<String>) {
@@ -49,8 +50,9 @@ pub fn hide_queue_topics(broker: &BrokerHost, streams: Vec<String>) {
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 impl BrokerHost {
-    /// Sets the users that have passwords: a list of `[name, password]`, or of `[name, password, mechanism]` for one
-    /// mechanism. `salt_key` is random, and the same at all brokers.
+    /// Sets the users that have passwords: a list of `[name, password]`, or of
+    /// `[name, password, mechanism]` for one mechanism. `salt_key` is random, and the same at all
+    /// brokers.
     #[wasm_bindgen(js_name = setUsers)]
     pub fn set_users(&self, users: &JsValue, salt_key: &[u8]) -> Result<(), JsValue> {
         let passwords: Vec<(String, String, Option<String>)> = FromJs::from_js(users)?;

@@ -1,6 +1,7 @@
 //! Runs a broker in its worker: passes inputs to the core and carries out its outputs.
 //!
-//! Every callback of the browser becomes one `Input`, and all outputs are carried out before the next one.
+//! Every callback of the browser becomes one `Input`, and all outputs are carried out before the
+//! next one.
 
 mod clients;
 mod config;
@@ -88,13 +89,14 @@ struct Inner {
     metrics_scheduled: Cell<bool>,
     /// True if a client, an event or storage has kept the broker busy in this turn.
     is_active: Cell<bool>,
-    /// Until then reports follow each other although it is idle, so that the page's rates fall to zero.
+    /// Until then reports follow each other although it is idle, so that the page's rates fall to
+    /// zero.
     reports_until: Cell<Instant>,
     reported_at: Cell<Instant>,
     reports: Cell<u32>,
     stopping: Cell<bool>,
-    /// True once another owner has the storage, or `end` was called. From then on the broker does nothing and sends
-    /// nothing.
+    /// True once another owner has the storage, or `end` was called. From then on the broker does
+    /// nothing and sends nothing.
     fenced: Cell<bool>,
     ending: Cell<bool>,
     this: Weak<Inner>,
@@ -103,9 +105,10 @@ struct Inner {
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 impl BrokerHost {
-    /// Opens the storage and starts the broker. Besides the broker's own options, `config` has `database`, the name of the
-    /// database, without which everything is kept in memory, and `ownerEpoch`, the number of the cluster's owner: see
-    /// `beginOwnership`. `post` gets messages for the page; `reserve` is the reserve of the database.
+    /// Opens the storage and starts the broker. Besides the broker's own options, `config` has
+    /// `database`, the name of the database, without which everything is kept in memory, and
+    /// `ownerEpoch`, the number of the cluster's owner: see `beginOwnership`. `post` gets messages
+    /// for the page; `reserve` is the reserve of the database.
     pub async fn open(
         config: JsValue,
         post: Function,
@@ -115,7 +118,8 @@ impl BrokerHost {
         let broker_config = BrokerConfig::from_js(&config)?;
         let opened = Store::of_config(&config, reserve).await;
         let (store, mut opened) = opened.map_err(|reason| crate::client::coded_error(&reason))?;
-        // Without this mark, the controller compares the logs of all replicas before it elects a leader.
+        // Without this mark, the controller compares the logs of all replicas before it elects a
+        // leader.
         if crate::args::field(&config, "prefersLongestLog").unwrap_or(false) {
             opened.meta.remove("clean-shutdown");
         }
@@ -200,9 +204,10 @@ impl BrokerHost {
         }
     }
 
-    /// Accepts a client's connection: a port that carries Kafka's protocol, and `null` to close. `host`: the client's
-    /// tab or worker. For a client that came through TCP, `host` is its address, and `reached` the address at which it has
-    /// reached this broker. The broker then also reports the bytes that it has read: see `clients`.
+    /// Accepts a client's connection: a port that carries Kafka's protocol, and `null` to close.
+    /// `host`: the client's tab or worker. For a client that came through TCP, `host` is its
+    /// address, and `reached` the address at which it has reached this broker. The broker then also
+    /// reports the bytes that it has read: see `clients`.
     #[wasm_bindgen(js_name = connectClient)]
     pub fn connect_client(&self, port: MessagePort, host: String, reached: Option<String>) {
         self.accept_client(port, host, reached, 0, false);
@@ -302,7 +307,8 @@ impl BrokerHost {
         self.wake();
     }
 
-    /// Wakes the cluster if it sleeps. Call it before this worker is frozen, or the peers would not notice that.
+    /// Wakes the cluster if it sleeps. Call it before this worker is frozen, or the peers would not
+    /// notice that.
     pub fn wake(&self) {
         self.inner.turn(Broker::wake);
     }
@@ -313,14 +319,15 @@ impl BrokerHost {
         self.inner.give(Input::ShutDown);
     }
 
-    /// Shuts down cleanly together with the other brokers. Posts `{ type: 'stopped' }` when it is done.
+    /// Shuts down cleanly together with the other brokers. Posts `{ type: 'stopped' }` when it is
+    /// done.
     pub fn halt(&self) {
         self.inner.turn(Broker::halt);
     }
 
-    /// Simulates a crash in a worker that must not be terminated: one whose storage is in memory, or whose browser does not
-    /// clean up after it (see `webkit`). The broker stops at once. When its current transaction has ended, closes the
-    /// database and posts `{ type: 'ended' }`.
+    /// Simulates a crash in a worker that must not be terminated: one whose storage is in memory,
+    /// or whose browser does not clean up after it (see `webkit`). The broker stops at once. When
+    /// its current transaction has ended, closes the database and posts `{ type: 'ended' }`.
     pub fn end(&self) {
         self.inner.fenced.set(true);
         self.inner.ending.set(true);
@@ -354,7 +361,8 @@ fn by_broker<T: FromJs>(list: &JsValue) -> Result<Vec<(BrokerId, T)>, JsValue> {
 /// True for the events that go to the page at the end of their turn.
 fn is_urgent(event: &ClusterEvent) -> bool {
     match event {
-        // A test whose client was cut off may close the cluster at once, and the warning would be lost.
+        // A test whose client was cut off may close the cluster at once, and the warning would be
+        // lost.
         ClusterEvent::ConnectionRefused { .. } => true,
         // The start of a cluster or a broker waits for these.
         ClusterEvent::ControllerActive { .. } | ClusterEvent::BrokerState { state: "running" } => {

@@ -17,13 +17,14 @@ use crate::names::name;
 /// A page of wasm memory.
 const PAGE_BYTES: f64 = 65536.0;
 
-/// After a message with more events than this, frequent ones wait: 2 ms for each further one, up to `PAUSE_MS_MAX`. With a
-/// thousand busy partitions they would take more time than the records.
+/// After a message with more events than this, frequent ones wait: 2 ms for each further one, up to
+/// `PAUSE_MS_MAX`. With a thousand busy partitions they would take more time than the records.
 const EVENTS_AT_ONCE: usize = 32;
 const PAUSE_MS_MAX: usize = 1000;
 
 thread_local! {
-    /// The function that reports a panic to the page. It is here because a panic hook can't hold a JavaScript function.
+    /// The function that reports a panic to the page. It is here because a panic hook can't hold a
+    /// JavaScript function.
     static PAGE: RefCell<Option<Function>> = const { RefCell::new(None) };
 }
 

@@ -25,8 +25,8 @@ impl FromJs for Probe {
     }
 }
 
-/// See `www/sdk/waits/progress.d.ts`. Null if the broker has ended. `on_turn` is called once, at the end of the
-/// broker's next turn, unless this function is called again before.
+/// See `www/sdk/waits/progress.d.ts`. Null if the broker has ended. `on_turn` is called once, at
+/// the end of the broker's next turn, unless this function is called again before.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = progressOf, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = progressOf))]
 pub fn progress_of(

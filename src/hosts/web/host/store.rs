@@ -25,11 +25,13 @@ use crate::indexed_db::{IndexedDb, Reserve};
 use files::BrokerFiles;
 use metadata::StoredMetadata;
 
-/// The default of `memoryBytes`. A wasm has 4 GiB, of which requests and the broker's state need a part.
+/// The default of `memoryBytes`. A wasm has 4 GiB, of which requests and the broker's state need a
+/// part.
 const MEMORY_BYTES: f64 = 3.0 * 1024.0 * 1024.0 * 1024.0;
 
 thread_local! {
-    /// What brokers without a database store. It outlives them, as a disk does: the next broker of this worker opens it.
+    /// What brokers without a database store. It outlives them, as a disk does: the next broker of
+    /// this worker opens it.
     static MEMORY: Rc<RefCell<BoundedMemory>> = Rc::default();
 }
 
@@ -40,7 +42,8 @@ pub enum Store {
 }
 
 impl Store {
-    /// Opens the `database` or the `files` of a broker's config, or else the memory, up to `memoryBytes`.
+    /// Opens the `database` or the `files` of a broker's config, or else the memory, up to
+    /// `memoryBytes`.
     pub async fn of_config(
         config: &JsValue,
         reserve: Option<Reserve>,
@@ -117,7 +120,8 @@ impl Store {
         }
     }
 
-    /// What is full, and the remedy. `None` for a browser's quota, for which the page has its own words.
+    /// What is full, and the remedy. `None` for a browser's quota, for which the page has its own
+    /// words.
     pub fn why_full(&self) -> Option<String> {
         match self {
             Store::Memory(memory) => Some(format!(

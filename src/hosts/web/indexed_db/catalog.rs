@@ -1,5 +1,5 @@
-//! A cluster's catalog: a small database that lists the cluster's brokers. rexie reads it. Writes use idb, because
-//! they must tell a full quota from other causes of an abort.
+//! A cluster's catalog: a small database that lists the cluster's brokers. rexie reads it. Writes
+//! use idb, because they must tell a full quota from other causes of an abort.
 
 use idb::{Database, ObjectStore as Store, TransactionMode};
 use rexie::Rexie;
@@ -55,8 +55,9 @@ pub async fn write_catalog(name: String, text: String, epoch: f64) -> Result<(),
     .await
 }
 
-/// Returns the number for a new owner of the cluster whose catalog is database `name`. It is greater than that of every
-/// earlier owner, even if the cluster has been destroyed and created again since.
+/// Returns the number for a new owner of the cluster whose catalog is database `name`. It is
+/// greater than that of every earlier owner, even if the cluster has been destroyed and created
+/// again since.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = beginOwnership, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = beginOwnership))]
 pub async fn begin_ownership(name: String) -> Result<f64, JsValue> {
@@ -110,7 +111,8 @@ async fn read(database: &Rexie) -> Result<Option<JsValue>, IoError> {
     }
 }
 
-/// Runs `work` in one transaction that writes, and again if the browser closes the connection meanwhile.
+/// Runs `work` in one transaction that writes, and again if the browser closes the connection
+/// meanwhile.
 async fn change<T>(
     name: &str,
     work: impl AsyncFn(&Store) -> Result<T, IoError>,
@@ -155,8 +157,8 @@ async fn write<T>(
     }
 }
 
-/// Makes the browser free some of the space of the rows that the broker with database `name` has deleted, and count
-/// anew what is stored. For the time before the broker runs.
+/// Makes the browser free some of the space of the rows that the broker with database `name` has
+/// deleted, and count anew what is stored. For the time before the broker runs.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = reclaimSpace, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = reclaimSpace))]
 pub async fn reclaim_space(name: String) -> Result<(), JsValue> {

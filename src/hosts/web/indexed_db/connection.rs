@@ -1,12 +1,14 @@
-//! A connection to a broker's database that runs whole transactions. It uses web-sys, because rexie can't set the
-//! durability, can't migrate a database, and waits for each request, although only the end of the transaction matters.
-//! Here all requests are made at once, and their results are read when the transaction is complete.
+//! A connection to a broker's database that runs whole transactions. It uses web-sys, because rexie
+//! can't set the durability, can't migrate a database, and waits for each request, although only
+//! the end of the transaction matters. Here all requests are made at once, and their results are
+//! read when the transaction is complete.
 //!
-//! A browser may close a connection (Safari does so in hidden tabs; all browsers do so if they run out of file handles
-//! or their storage process crashes). It aborts the current transaction and refuses new ones. Then this code opens the
-//! database again and repeats the transaction. That does no harm even if the first attempt was committed, because every
-//! write puts or deletes by key. It also closes the connection when the site's data is cleared. By the time of the next
-//! transaction, another tab may have created a database of the same name.
+//! A browser may close a connection (Safari does so in hidden tabs; all browsers do so if they run
+//! out of file handles or their storage process crashes). It aborts the current transaction and
+//! refuses new ones. Then this code opens the database again and repeats the transaction. That does
+//! no harm even if the first attempt was committed, because every write puts or deletes by key. It
+//! also closes the connection when the site's data is cleared. By the time of the next transaction,
+//! another tab may have created a database of the same name.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -67,7 +69,8 @@ pub enum Mode {
         /// True to wait until the data is on the disk.
         strict: bool,
     },
-    /// Writes that may only take effect if a certain request succeeds. When it does, it calls `commit`.
+    /// Writes that may only take effect if a certain request succeeds. When it does, it calls
+    /// `commit`.
     Guarded {
         /// True to wait until the data is on the disk.
         strict: bool,
@@ -77,7 +80,8 @@ pub enum Mode {
 }
 
 impl Connection {
-    /// Opens the database `name`. Creates it if it does not exist, migrates an older version, refuses a newer one.
+    /// Opens the database `name`. Creates it if it does not exist, migrates an older version,
+    /// refuses a newer one.
     pub async fn open(name: &str) -> Result<Connection, IoError> {
         let open = open(name, true).await?;
         let tells = !keeps_what_workers_leave();
@@ -89,9 +93,9 @@ impl Connection {
         })
     }
 
-    /// Makes `requests` in one transaction on `stores`, waits until it is complete, and returns the result of
-    /// `requests`. After an error the transaction had no effect; but if the browser closed the connection at every
-    /// attempt, it may have had.
+    /// Makes `requests` in one transaction on `stores`, waits until it is complete, and returns the
+    /// result of `requests`. After an error the transaction had no effect; but if the browser
+    /// closed the connection at every attempt, it may have had.
     pub async fn transact<T>(
         &self,
         stores: &[&'static str],
@@ -104,7 +108,8 @@ impl Connection {
             let outcome = complete(&transaction, mode, self.tells, &mut requests).await;
             attempts += 1;
             if matches!(outcome, Err(IoError::QuotaExceeded)) {
-                // Firefox lets the next transaction only delete, and would refuse its writes with another error.
+                // Firefox lets the next transaction only delete, and would refuse its writes with
+                // another error.
                 self.recount().await;
             }
             if outcome.is_ok()
@@ -116,7 +121,8 @@ impl Connection {
         }
     }
 
-    /// Makes the browser count again what is stored, with a transaction that deletes nothing. The quota never refuses that.
+    /// Makes the browser count again what is stored, with a transaction that deletes nothing. The
+    /// quota never refuses that.
     pub async fn recount(&self) {
         let mode = Mode::Write { strict: false };
         let Some(transaction) = self.begin(&[META], mode) else {
@@ -191,7 +197,8 @@ async fn complete<T>(
     let on_end = Closure::<dyn FnMut(Event)>::new(move |event: Event| {
         let outcome = match event.type_().as_str() {
             "error" => {
-                // Keeps the error from aborting the other requests, and from ending the worker in Firefox.
+                // Keeps the error from aborting the other requests, and from ending the worker in
+                // Firefox.
                 event.prevent_default();
                 let request = event.target().map(JsCast::unchecked_into::<IdbRequest>);
                 let error = request.and_then(|request| request.error().ok()?);
@@ -200,7 +207,8 @@ async fn complete<T>(
                     .or(error.filter(|error| error.name() != "AbortError"));
                 return;
             }
-            // After a value that it could not read, Chromium finishes the other requests, and then aborts without a message.
+            // After a value that it could not read, Chromium finishes the other requests, and then
+            // aborts without a message.
             _ if failure.is_some() && mode == Mode::ReadEach => Ok(()),
             "complete" if failure.is_none() => Ok(()),
             _ => Err(why(failure.take().or_else(|| watched.error()))),
@@ -214,8 +222,8 @@ async fn complete<T>(
     if reads {
         transaction.set_onerror(Some(on_end.as_ref().unchecked_ref()));
     }
-    // `commit` saves a round trip after the last request. Not for reads: Chromium 156 never ends a read transaction if
-    // `commit` is called before it has read a value that has its own file.
+    // `commit` saves a round trip after the last request. Not for reads: Chromium 156 never ends a
+    // read transaction if `commit` is called before it has read a value that has its own file.
     let tell = tells && matches!(mode, Mode::Write { .. });
     let told = |made| {
         if tell {
@@ -269,7 +277,8 @@ pub fn store_in(
 
 #[wasm_bindgen]
 extern "C" {
-    /// Calls that take JavaScript's strings. web-sys also has a durability only behind a compiler flag.
+    /// Calls that take JavaScript's strings. web-sys also has a durability only behind a compiler
+    /// flag.
     type Direct;
     #[wasm_bindgen(method, setter)]
     fn set_durability(this: &Direct, durability: JsValue);
@@ -284,8 +293,8 @@ extern "C" {
     fn object_store(this: &Direct, store: JsValue) -> Result<IdbObjectStore, JsValue>;
 }
 
-/// Opens a database and migrates it to the current version. If it does not exist, `may_create` creates it; otherwise
-/// that is an error, because its data is lost.
+/// Opens a database and migrates it to the current version. If it does not exist, `may_create`
+/// creates it; otherwise that is an error, because its data is lost.
 async fn open(name: &str, may_create: bool) -> Result<Open, IoError> {
     let _pending = Pending::begin("IndexedDB open");
     let factory = Reflect::get(&js_sys::global(), &JsValue::from_str("indexedDB"));
@@ -332,8 +341,8 @@ async fn open(name: &str, may_create: bool) -> Result<Open, IoError> {
     }
 }
 
-/// Opens or creates a database that has no logs, so that a migration only has to add the missing stores. It names all
-/// stores, because the builder's migration deletes the others.
+/// Opens or creates a database that has no logs, so that a migration only has to add the missing
+/// stores. It names all stores, because the builder's migration deletes the others.
 pub(super) async fn open_without_logs(name: &str) -> Result<Rexie, IoError> {
     let _pending = Pending::begin("IndexedDB open");
     let stores = STORES.into_iter().map(rexie::ObjectStore::new);
@@ -347,8 +356,8 @@ pub(super) async fn open_without_logs(name: &str) -> Result<Rexie, IoError> {
         .map_err(|error| not_opened(name, error))
 }
 
-/// As `open_without_logs`, but with idb, on which rexie is built. rexie doesn't say why a transaction was aborted, and
-/// hides its connection.
+/// As `open_without_logs`, but with idb, on which rexie is built. rexie doesn't say why a
+/// transaction was aborted, and hides its connection.
 pub(super) async fn open_for_writes(name: &str) -> Result<Database, IoError> {
     let stores = STORES.into_iter().map(ObjectStore::builder);
     let builder = stores.fold(
@@ -377,8 +386,9 @@ pub(super) async fn delete_database(name: &str) -> Result<(), IoError> {
 }
 
 fn watched(database: IdbDatabase) -> Open {
-    // A migration by a newer tabmq and a deletion both wait until this connection is closed. A deletion can't be refused:
-    // if it had to wait, it would later delete the records that were acknowledged in the meantime.
+    // A migration by a newer tabmq and a deletion both wait until this connection is closed. A
+    // deletion can't be refused: if it had to wait, it would later delete the records that were
+    // acknowledged in the meantime.
     let closing = database.clone();
     let on_version_change =
         Closure::<dyn FnMut(IdbVersionChangeEvent)>::new(move |_| closing.close());

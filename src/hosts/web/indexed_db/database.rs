@@ -50,7 +50,8 @@ impl Stores {
         }
     }
 
-    /// All small values and segment rows. Uses bulk requests, because a cursor needs a round trip for each.
+    /// All small values and segment rows. Uses bulk requests, because a cursor needs a round trip
+    /// for each.
     pub async fn inventory(&self) -> Result<Inventory, IoError> {
         let requests = |transaction: &IdbTransaction| {
             let all = |name| Listing::of(&transaction.object_store(name)?, &JsValue::UNDEFINED, 0);
@@ -89,9 +90,11 @@ impl Stores {
         Ok(inventory)
     }
 
-    /// Adds the logs that have chunks, but have lost their only row. They would begin anew, and overwrite these chunks.
+    /// Adds the logs that have chunks, but have lost their only row. They would begin anew, and
+    /// overwrite these chunks.
     pub async fn add_logs_without_rows(&self, inventory: &mut Inventory) -> Result<(), IoError> {
-        // One listing covers many small logs. After its end, each gap between two known logs takes a request.
+        // One listing covers many small logs. After its end, each gap between two known logs takes
+        // a request.
         let limit = LISTED_KEYS_EACH * (inventory.rows.len() as u32 + 1);
         let list = |transaction: &IdbTransaction| {
             transaction
@@ -156,8 +159,8 @@ impl Stores {
 
 impl Database for Stores {
     async fn commit(&self, commit: &Commit) -> Result<(), IoError> {
-        // Uses as few stores as possible: the others can be read meanwhile, and if a worker ends during the transaction,
-        // only these are blocked.
+        // Uses as few stores as possible: the others can be read meanwhile, and if a worker ends
+        // during the transaction, only these are blocked.
         let mut stores = vec![META];
         for change in &commit.changes {
             include(&mut stores, store_of(change.log));
@@ -238,7 +241,8 @@ impl Database for Stores {
     }
 }
 
-/// The stores for work that replaces the rows that it has read. A read fails if one of its values is unreadable.
+/// The stores for work that replaces the rows that it has read. A read fails if one of its values
+/// is unreadable.
 pub struct Intact<'a>(pub &'a Stores);
 
 impl Database for Intact<'_> {

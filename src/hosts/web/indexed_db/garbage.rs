@@ -1,4 +1,5 @@
-//! Reports the JavaScript buffers that reading and writing leave behind: see `www/sdk/base/garbage.js`.
+//! Reports the JavaScript buffers that reading and writing leave behind: see
+//! `www/sdk/base/garbage.js`.
 
 use std::cell::OnceCell;
 

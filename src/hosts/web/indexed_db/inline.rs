@@ -1,8 +1,8 @@
-//! Small entries of the journal that are stored *inline*: as the value of their transaction's turn (see `turns`). A transaction
-//! of one request takes a quarter less time than one of two.
+//! Small entries of the journal that are stored *inline*: as the value of their transaction's turn
+//! (see `turns`). A transaction of one request takes a quarter less time than one of two.
 //!
-//! The inline entries are always the newest. Whoever deletes their turns puts them into the journal's store, as one bundle: a
-//! later transaction of their owner, or the next opening.
+//! The inline entries are always the newest. Whoever deletes their turns puts them into the
+//! journal's store, as one bundle: a later transaction of their owner, or the next opening.
 
 use std::cell::RefCell;
 
@@ -24,9 +24,11 @@ use super::rows::{bytes_of, log_key, put_rows};
 
 /// A larger entry costs more by being written twice than it saves.
 const ENTRY_BYTES_MAX: usize = 8 << 10;
-/// The most bytes of all inline entries. Their bundle is then one row, and needs little room on a full disk.
+/// The most bytes of all inline entries. Their bundle is then one row, and needs little room on a
+/// full disk.
 const BYTES_MAX: usize = 56 << 10;
-/// More than the entries of a bundle. A turn lacks its entry's number, so an opening goes on this far after the last row's.
+/// More than the entries of a bundle. A turn lacks its entry's number, so an opening goes on this
+/// far after the last row's.
 const NUMBERS_SKIPPED: i64 = 1000;
 
 /// The inline entries of this opening, oldest first.

@@ -1,5 +1,5 @@
-//! The keys and values of a range of rows. A request costs about as much as 10 kB of contents, so where the browser has
-//! `getAllRecords`, they come in one request instead of two.
+//! The keys and values of a range of rows. A request costs about as much as 10 kB of contents, so
+//! where the browser has `getAllRecords`, they come in one request instead of two.
 
 use js_sys::{Array, Object, Reflect};
 use wasm_bindgen::prelude::wasm_bindgen;
@@ -34,7 +34,8 @@ pub enum Listing {
 }
 
 impl Listing {
-    /// Asks for the first `count` rows in `range`. A count of 0 and an undefined range are no limits.
+    /// Asks for the first `count` rows in `range`. A count of 0 and an undefined range are no
+    /// limits.
     pub fn of(store: &IdbObjectStore, range: &JsValue, count: u32) -> Result<Listing, JsValue> {
         let newer: &Store = store.unchecked_ref();
         if newer.method().is_undefined() {

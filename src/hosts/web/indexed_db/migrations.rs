@@ -1,10 +1,11 @@
-//! The versions of a broker's database. The browser stores the version number. Opening an older database runs the
-//! missing steps, all in one transaction. Never edit a step that has been released; add a new step for a new format.
+//! The versions of a broker's database. The browser stores the version number. Opening an older
+//! database runs the missing steps, all in one transaction. Never edit a step that has been
+//! released; add a new step for a new format.
 //!
-//! A database with a newer version is refused and stays unchanged. (Rows and small values have their own versions, see
-//! `log::segment` and `log::producer_state`, because storage does not interpret them. A new version of one of these
-//! also needs a step here, so that older code refuses the database. `tests/releases/formats` lists what each version
-//! may contain.)
+//! A database with a newer version is refused and stays unchanged. (Rows and small values have
+//! their own versions, see `log::segment` and `log::producer_state`, because storage does not
+//! interpret them. A new version of one of these also needs a step here, so that older code refuses
+//! the database. `tests/releases/formats` lists what each version may contain.)
 
 use wasm_bindgen::JsValue;
 use web_sys::{IdbDatabase, IdbTransaction};
@@ -50,35 +51,40 @@ fn to_1(database: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }
 
-/// From here on chunks of some sizes are split into pieces, whose keys have four parts. Existing chunks stay whole and
-/// can still be read.
+/// From here on chunks of some sizes are split into pieces, whose keys have four parts. Existing
+/// chunks stay whole and can still be read.
 fn to_2(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }
 
-/// From here on chunks end with a seal (`log::seal`). Existing chunks have none and can still be read.
+/// From here on chunks end with a seal (`log::seal`). Existing chunks have none and can still be
+/// read.
 fn to_3(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }
 
-/// From here on segment rows have version 3, logs may have transactions and share groups, and the catalog has the
-/// cluster's settings. Existing rows can still be read. Some databases of version 3 have such rows, too.
+/// From here on segment rows have version 3, logs may have transactions and share groups, and the
+/// catalog has the cluster's settings. Existing rows can still be read. Some databases of version 3
+/// have such rows, too.
 fn to_4(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }
 
-/// Creates the journal's store. From here on a row of chunks may be a bundle, and a segment row may have a checkpoint.
+/// Creates the journal's store. From here on a row of chunks may be a bundle, and a segment row may
+/// have a checkpoint.
 fn to_5(database: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     database.create_object_store(JOURNAL).map(drop)
 }
 
-/// From here on a turn may have an entry of the journal as its value, and a row of the journal may be a bundle of entries.
+/// From here on a turn may have an entry of the journal as its value, and a row of the journal may
+/// be a bundle of entries.
 fn to_6(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }
 
-/// From here on a log may go on after a hole, at which older code would cut it. The high watermark checkpoint and the row of
-/// a metadata snapshot have checksums, and the last known ELR may name several replicas.
+/// From here on a log may go on after a hole, at which older code would cut it. The high watermark
+/// checkpoint and the row of a metadata snapshot have checksums, and the last known ELR may name
+/// several replicas.
 fn to_7(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }

@@ -8,9 +8,9 @@
 //! journal   as for chunks    Uint8Array: an entry of the journal (`storage::journal`), or a piece of it; or a bundle of entries
 //! ```
 //!
-//! `log` is the text of a `LogId`. Consecutive writes, of all logs, share a transaction (group commit), and so do
-//! consecutive reads. When the cluster's owner opens the database, earlier owners can no longer write to it: see
-//! `turns`. For earlier formats see `migrations`.
+//! `log` is the text of a `LogId`. Consecutive writes, of all logs, share a transaction (group
+//! commit), and so do consecutive reads. When the cluster's owner opens the database, earlier
+//! owners can no longer write to it: see `turns`. For earlier formats see `migrations`.
 
 mod catalog;
 mod connection;
@@ -51,9 +51,11 @@ pub(crate) use pending::Pending;
 pub use reserve::Reserve;
 pub use webkit::keeps_what_workers_leave;
 
-/// How often a refused write looks for room before it fails, once this broker has nothing to reclaim.
+/// How often a refused write looks for room before it fails, once this broker has nothing to
+/// reclaim.
 const LOOKS_MAX: usize = 5;
-/// The most parts of other brokers' reserves that one write releases. These brokers may set them aside again meanwhile.
+/// The most parts of other brokers' reserves that one write releases. These brokers may set them
+/// aside again meanwhile.
 const RELEASES_MAX: usize = 32;
 /// Time between two looks if this broker has deleted nothing, in milliseconds.
 const LOOK_WAIT_MS: u32 = 200;
@@ -122,8 +124,9 @@ impl IndexedDb {
         })
     }
 
-    /// Opens the database as the cluster's owner with number `epoch`. From then on writes of earlier owners have no
-    /// effect. Fails if a later owner has the database. Uses the reserve if the quota is reached.
+    /// Opens the database as the cluster's owner with number `epoch`. From then on writes of
+    /// earlier owners have no effect. Fails if a later owner has the database. Uses the reserve if
+    /// the quota is reached.
     pub async fn open_as_owner(
         name: &str,
         epoch: f64,
@@ -151,8 +154,8 @@ impl IndexedDb {
         self.space.get().is_full()
     }
 
-    /// Sets the reserve aside again if there is room. Ask now and then while it is full, and once after opening; not while
-    /// operations are under way.
+    /// Sets the reserve aside again if there is room. Ask now and then while it is full, and once
+    /// after opening; not while operations are under way.
     pub async fn look_for_room(&self) {
         if self.is_full() {
             self.reclaiming.note_look();
@@ -171,7 +174,8 @@ impl IndexedDb {
         }
     }
 
-    /// The other brokers are told before a part of the reserve is released: they would fill it with records.
+    /// The other brokers are told before a part of the reserve is released: they would fill it with
+    /// records.
     fn enter(&self, space: Space) {
         let was = self.space.replace(space);
         if let Some(reserve) = self
@@ -212,7 +216,8 @@ impl IndexedDb {
                 if tries.looks > LOOKS_MAX {
                     return false;
                 }
-                // The browser compacts in the background. Or another broker is at it: all databases of a site count together.
+                // The browser compacts in the background. Or another broker is at it: all databases
+                // of a site count together.
                 TimeoutFuture::new(if reclaims {
                     RECLAIM_WAIT_MS
                 } else {
@@ -234,12 +239,14 @@ impl IndexedDb {
                 .is_ok()
     }
 
-    /// True while the browser is being made to give back the space of what was deleted: room may be there soon.
+    /// True while the browser is being made to give back the space of what was deleted: room may be
+    /// there soon.
     pub fn expects_room(&self) -> bool {
         self.is_full() && self.reclaiming.is_under_way()
     }
 
-    /// True once another owner, or a restarted worker of the same broker, has the database. Writes have no effect any more.
+    /// True once another owner, or a restarted worker of the same broker, has the database. Writes
+    /// have no effect any more.
     pub fn is_lost(&self) -> bool {
         self.stores.turns.as_ref().is_some_and(Turns::are_lost)
     }
@@ -278,8 +285,8 @@ impl IndexedDb {
         self.journal.take_damaged()
     }
 
-    /// How soon `move_some` is needed. The reserve must make up for a round that the quota ends halfway.
-    /// While the storage is full, a move must free space.
+    /// How soon `move_some` is needed. The reserve must make up for a round that the quota ends
+    /// halfway. While the storage is full, a move must free space.
     pub fn due(&self) -> Due {
         match self.is_full() {
             false => self.journal.due_within(
@@ -293,14 +300,16 @@ impl IndexedDb {
         }
     }
 
-    /// Moves a part of the journal into the logs; not while writes are under way. False if that has failed.
+    /// Moves a part of the journal into the logs; not while writes are under way. False if that has
+    /// failed.
     pub async fn move_some(&self) -> bool {
         self.move_step().await.is_ok()
     }
 
     async fn move_step(&self) -> Result<(), IoError> {
         if !self.stores.inline.is_empty() {
-            // A step deletes entries by their rows, and reads these if it fails. Each change of their store ends inline ones.
+            // A step deletes entries by their rows, and reads these if it fails. Each change of
+            // their store ends inline ones.
             let changes = vec![Change::deletion(ENTRIES, NONE, NONE)];
             self.stores
                 .commit(&Commit {
@@ -322,7 +331,8 @@ impl IndexedDb {
         !self.is_full() && self.journal.may_merge()
     }
 
-    /// Makes one large row of a closed segment; not while operations are under way. False if that has failed.
+    /// Makes one large row of a closed segment; not while operations are under way. False if that
+    /// has failed.
     pub async fn merge_some(&self) -> bool {
         self.journal.merge(&Intact(&self.stores)).await.is_ok()
     }
@@ -371,8 +381,8 @@ impl IndexedDb {
     }
 
     async fn write(&self, ops: &[&IoOp]) -> Result<(), IoError> {
-        // A damaged entry must go before new writes, even at the cost of the reserve. If that is not enough, only metadata and
-        // deletions are taken, and they must not wait.
+        // A damaged entry must go before new writes, even at the cost of the reserve. If that is
+        // not enough, only metadata and deletions are taken, and they must not wait.
         while self.journal.has_damaged() && self.space.get() != Space::AllSpent {
             self.move_step().await?;
         }
@@ -382,9 +392,9 @@ impl IndexedDb {
         }
     }
 
-    /// Why each operation of a run is left out, if it is; and the logs that are poisoned when the others are done. Left out are a
-    /// poisoned log's appends (one that is truncated in this run is sound again from there on), and what is not taken while
-    /// storage is full.
+    /// Why each operation of a run is left out, if it is; and the logs that are poisoned when the
+    /// others are done. Left out are a poisoned log's appends (one that is truncated in this run is
+    /// sound again from there on), and what is not taken while storage is full.
     fn refusals(&self, run: &[(IoId, IoOp)]) -> (Vec<Option<IoError>>, SortedSet<LogId>) {
         let space = self.space.get();
         let mut poisoned = self.poisoned.borrow().clone();

@@ -1,5 +1,5 @@
-//! The calls of the browser's storage that this worker waits for. Their age is counted in the host's ticks, so that the time
-//! in which a tab is frozen or a computer sleeps does not count.
+//! The calls of the browser's storage that this worker waits for. Their age is counted in the
+//! host's ticks, so that the time in which a tab is frozen or a computer sleeps does not count.
 
 use std::cell::RefCell;
 

@@ -18,19 +18,23 @@ const PAGE_ROWS_MAX: usize = 1024;
 const PAGE_ROWS_FEW: u32 = 8;
 /// The number of rows in the first request for a log. Fewer show that the log ends.
 const PAGE_ROWS_FIRST: u32 = 4;
-/// A request that is limited by offsets spans this many times the offsets that its rows are expected to have.
+/// A request that is limited by offsets spans this many times the offsets that its rows are
+/// expected to have.
 const SPAN_FACTOR: i64 = 4;
-/// A page is asked for in parts of about this size. Chromium takes twice as long for the same rows in one large result.
+/// A page is asked for in parts of about this size. Chromium takes twice as long for the same rows
+/// in one large result.
 const PART_BYTES: usize = 192 * 1024;
 
-/// The mean size of some rows. Storage can't be asked for a number of bytes, so the next rows are expected to be like these.
+/// The mean size of some rows. Storage can't be asked for a number of bytes, so the next rows are
+/// expected to be like these.
 #[derive(Clone, Copy)]
 pub struct RowSize {
     bytes: usize,
     offsets: i64,
     /// The rows of one chunk.
     pieces: usize,
-    /// True if the first began at the wanted offset, as it does for a reader that goes on where it has stopped.
+    /// True if the first began at the wanted offset, as it does for a reader that goes on where it
+    /// has stopped.
     is_aligned: bool,
 }
 
@@ -50,7 +54,8 @@ pub struct Reading {
     bytes_max: usize,
     /// The base offset of the chunk that contains `from`, if that is below `from`.
     floor: Floor,
-    /// True if that chunk is read with its key. That saves a transaction, but reads it twice if it begins at `from`.
+    /// True if that chunk is read with its key. That saves a transaction, but reads it twice if it
+    /// begins at `from`.
     is_eager: bool,
     below: Assembly,
     rows: Assembly,
@@ -168,8 +173,9 @@ impl Reading {
         let Some(size) = self.size.filter(|_| self.page > PAGE_ROWS_FEW) else {
             return ask(None, self.page);
         };
-        // Rows of one record may be followed by rows of a thousand, and a page of those would be hundreds of MB. So its range
-        // has an end, and the next key after that shows where to go on.
+        // Rows of one record may be followed by rows of a thousand, and a page of those would be
+        // hundreds of MB. So its range has an end, and the next key after that shows where to go
+        // on.
         let after = |rows: i64| {
             Offset(
                 self.next_base

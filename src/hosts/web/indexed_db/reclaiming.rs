@@ -1,16 +1,20 @@
 //! Makes the browser give back the space of deleted rows.
 //!
-//! Chromium's LevelDB writes what a transaction deletes once more, to be able to undo it, and frees both when it compacts.
-//! By itself it does that only after much more has been written (measured with Chromium 156: a database of 12 MB, all deleted,
-//! counts 28 MB for good). Two things make it compact:
+//! Chromium's LevelDB writes what a transaction deletes once more, to be able to undo it, and frees
+//! both when it compacts. By itself it does that only after much more has been written (measured
+//! with Chromium 156: a database of 12 MB, all deleted, counts 28 MB for good). Two things make it
+//! compact:
 //!
-//! - A database that is deleted, however small: its place among the keys is compacted, and what is in memory is written first.
-//! - Reads of keys that are not there, where the deleted rows were. Each has to look into two files, and after some hundred of
-//!   them LevelDB merges the two.
+//! - A database that is deleted, however small: its place among the keys is compacted, and what is
+//!   in memory is written first.
+//! - Reads of keys that are not there, where the deleted rows were. Each has to look into two
+//!   files, and after some hundred of them LevelDB merges the two.
 //!
-//! Together they free the space within a second or two. Other engines take no harm. For Firefox, see `Reserve::restore`.
+//! Together they free the space within a second or two. Other engines take no harm. For Firefox,
+//! see `Reserve::restore`.
 //!
-//! A broker does not know what was deleted before it started. A *search* therefore reads before and after the logs that it has.
+//! A broker does not know what was deleted before it started. A *search* therefore reads before and
+//! after the logs that it has.
 
 use std::cell::{Cell, RefCell};
 
@@ -34,7 +38,8 @@ const LOGS_MAX: usize = 64;
 const STEPS: usize = 60;
 /// Logs that one step of a search visits.
 const SEARCHED_LOGS: usize = 4;
-/// A storage that stays full searches again after so many looks for room, and then after twice as many each time.
+/// A storage that stays full searches again after so many looks for room, and then after twice as
+/// many each time.
 const LOOKS_MIN: usize = 4;
 /// The steps of such a search.
 const LATER_STEPS: usize = 8;
@@ -42,7 +47,8 @@ const LATER_STEPS: usize = 8;
 const READS: usize = 200;
 /// Offsets that are looked for in each log, up to 2^32.
 const OFFSETS: usize = 500;
-/// The factor from one of these offsets to the next: 2^(32/500). `exp2` would add a table of 4 kB to the wasm.
+/// The factor from one of these offsets to the next: 2^(32/500). `exp2` would add a table of 4 kB
+/// to the wasm.
 const OFFSET_FACTOR: f64 = 1.045360100205165;
 
 /// What was deleted, and how much was done about it.
@@ -90,7 +96,8 @@ impl Reclaiming {
         self.searches.set(true);
     }
 
-    /// Counts a look for room of a full storage. On a busy machine the steps may have ended before the browser was done.
+    /// Counts a look for room of a full storage. On a busy machine the steps may have ended before
+    /// the browser was done.
     pub fn note_look(&self) {
         if self.is_under_way() {
             return;
@@ -136,7 +143,8 @@ impl Reclaiming {
                 let Some(log) = logs.get(read % logs.len().max(1)) else {
                     break;
                 };
-                // Near the log's beginning they are close to each other: how far it reached is not known any more.
+                // Near the log's beginning they are close to each other: how far it reached is not
+                // known any more.
                 let at = read / logs.len() % OFFSETS;
                 let offset = OFFSET_FACTOR.powi(at as i32).floor();
                 // Between two offsets there never was a row.
@@ -153,7 +161,8 @@ impl Reclaiming {
     }
 }
 
-/// Reads before and after some logs. To find the next key, LevelDB walks over the deleted ones, which counts as reads of their files.
+/// Reads before and after some logs. To find the next key, LevelDB walks over the deleted ones,
+/// which counts as reads of their files.
 async fn search(connection: &Connection) -> Result<(), IoError> {
     let keys = |transaction: &IdbTransaction| transaction.object_store(SEGMENTS)?.get_all_keys();
     let keys = connection.transact(&[SEGMENTS], Mode::Read, keys).await?;
@@ -190,8 +199,9 @@ async fn search(connection: &Connection) -> Result<(), IoError> {
     connection.transact(&[CHUNKS], Mode::Read, requests).await
 }
 
-/// Makes the browser count again what is stored. Chromium counts the files of LevelDB after a write, maybe in the middle of a
-/// compaction, when old and new files are both there; and it keeps that figure until another write succeeds.
+/// Makes the browser count again what is stored. Chromium counts the files of LevelDB after a
+/// write, maybe in the middle of a compaction, when old and new files are both there; and it keeps
+/// that figure until another write succeeds.
 pub(super) async fn count_anew(database: &str) -> Result<(), IoError> {
     let passing = format!("{database}/passing");
     open_without_logs(&passing).await?.close();

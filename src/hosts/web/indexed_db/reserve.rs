@@ -1,7 +1,9 @@
-//! The reserve of a broker's database (see `storage::space`), and what makes a browser give back the space of deleted rows.
+//! The reserve of a broker's database (see `storage::space`), and what makes a browser give back
+//! the space of deleted rows.
 //!
-//! The reserve is two files beside the database, kept by the package (`www/sdk/broker/storage-reserve.js`): a file that is deleted frees its
-//! part of the quota at once. A row does not (see `reclaiming`).
+//! The reserve is two files beside the database, kept by the package
+//! (`www/sdk/broker/storage-reserve.js`): a file that is deleted frees its part of the quota at
+//! once. A row does not (see `reclaiming`).
 
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
@@ -16,8 +18,8 @@ extern "C" {
     /// `Reserve` of `www/sdk/broker/storage-reserve.js`.
     pub type Reserve;
 
-    /// Sets aside what is missing. Gives how many parts there are, one more with room beside them; null where the browser has
-    /// no such files.
+    /// Sets aside what is missing. Gives how many parts there are, one more with room beside them;
+    /// null where the browser has no such files.
     #[wasm_bindgen(method, catch, js_name = setAside)]
     async fn set_aside(this: &Reserve) -> Result<JsValue, JsValue>;
 
@@ -66,7 +68,8 @@ impl Reserve {
         space
     }
 
-    /// The only call of the reserve that has no time limit: a write would wait for its transaction in any case.
+    /// The only call of the reserve that has no time limit: a write would wait for its transaction
+    /// in any case.
     async fn has_vacuumed(&self) -> bool {
         let _pending = Pending::begin("IndexedDB write");
         self.vacuum().await == Ok(JsValue::TRUE)

@@ -5,9 +5,10 @@
 //! [log, base, piece, pieces]   a chunk in pieces, counted from 0
 //! ```
 //!
-//! IndexedDB on LevelDB stores a value above 64 KiB in its own file, which takes 5 to 10 ms. Up to about 200 KiB, two
-//! or three smaller rows are written and read twice as fast; beyond that, reading from the file is faster. A chunk of
-//! about 1 MiB is written faster as two pieces, because the browser stores the first while the worker clones the second.
+//! IndexedDB on LevelDB stores a value above 64 KiB in its own file, which takes 5 to 10 ms. Up to
+//! about 200 KiB, two or three smaller rows are written and read twice as fast; beyond that,
+//! reading from the file is faster. A chunk of about 1 MiB is written faster as two pieces, because
+//! the browser stores the first while the worker clones the second.
 
 use std::cell::RefCell;
 use std::ops::Range;
@@ -28,7 +29,8 @@ use super::migrations::{CHUNKS, JOURNAL};
 
 /// No piece of a chunk up to this size needs a file.
 pub const FILELESS_BYTES_MAX: usize = (192 << 10) - 1;
-/// How chunks are split: the sizes to which it applies, the size of each piece but the last, and the most pieces.
+/// How chunks are split: the sizes to which it applies, the size of each piece but the last, and
+/// the most pieces.
 const SPLITS: [(Range<usize>, usize, usize); 2] = [
     (63 << 10..FILELESS_BYTES_MAX + 1, 60 << 10, PIECES_MAX),
     (768 << 10..1280 << 10, 512 << 10, 2),
@@ -38,7 +40,8 @@ const PIECES_MAX: usize = 4;
 pub const OFFSET_MAX: Offset = Offset((1 << 53) - 1);
 
 thread_local! {
-    /// A buffer for each size of pieces. A put clones its value at once, and new memory costs more than the copy into it.
+    /// A buffer for each size of pieces. A put clones its value at once, and new memory costs more
+    /// than the copy into it.
     static BUFFERS: RefCell<[Option<Uint8Array>; 2]> = const { RefCell::new([None, None]) };
 }
 
@@ -75,7 +78,8 @@ pub fn span(log: LogId, from: Offset, to: Offset) -> Result<KeyRange, IoError> {
     keys(&key_of(log, from), false, &key_of(log, to), true)
 }
 
-/// The keys of a log after `last`, or else from offset `from` on, up to `until` (exclusive). It never ends within a chunk's pieces.
+/// The keys of a log after `last`, or else from offset `from` on, up to `until` (exclusive). It
+/// never ends within a chunk's pieces.
 pub fn page(
     log: LogId,
     from: Offset,
@@ -168,8 +172,8 @@ fn in_buffer(split: usize, bytes: &[u8]) -> JsValue {
     })
 }
 
-/// Assembles chunks from rows, which must come in the order of their keys. Zeros stand for what a piece lacks, so that the
-/// later pieces keep their positions.
+/// Assembles chunks from rows, which must come in the order of their keys. Zeros stand for what a
+/// piece lacks, so that the later pieces keep their positions.
 #[derive(Default)]
 pub struct Assembly {
     chunks: Vec<Chunk>,

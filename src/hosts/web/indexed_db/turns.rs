@@ -1,24 +1,26 @@
-//! Fences old owners of a database. A worker may still run although it must no longer write: its tab was frozen and
-//! another tab has taken over the cluster, or its page was closed or the worker terminated a moment ago. So every write
-//! transaction takes a turn, a number that only one transaction can take.
+//! Fences old owners of a database. A worker may still run although it must no longer write: its
+//! tab was frozen and another tab has taken over the cluster, or its page was closed or the worker
+//! terminated a moment ago. So every write transaction takes a turn, a number that only one
+//! transaction can take.
 //!
 //! ```text
 //! store   key                     value
 //! meta    [epoch, life, turn]     null, or a Uint8Array: an entry of the journal (see `inline`)
 //! ```
 //!
-//! `epoch`: the number of the cluster's owner (`beginOwnership`). `life`: counts the openings of this database. `turn`:
-//! counts the write transactions since the opening, which has turn 0. Each transaction adds its row together with its
-//! writes. If the row exists, the browser aborts the whole transaction. Opening the database adds the row of the
-//! previous life's next turn, so all later writes of that life fail. An owner with a lower epoch can't open the
-//! database.
+//! `epoch`: the number of the cluster's owner (`beginOwnership`). `life`: counts the openings of
+//! this database. `turn`: counts the write transactions since the opening, which has turn 0. Each
+//! transaction adds its row together with its writes. If the row exists, the browser aborts the
+//! whole transaction. Opening the database adds the row of the previous life's next turn, so all
+//! later writes of that life fail. An owner with a lower epoch can't open the database.
 //!
-//! One row of each earlier life is kept, the one that ended it. Of the current life only the rows since the last
-//! clean-up are kept.
+//! One row of each earlier life is kept, the one that ended it. Of the current life only the rows
+//! since the last clean-up are kept.
 //!
-//! Calling `commit` right after the requests saves a round trip to the browser's storage. But Firefox then completes
-//! the transaction even if a request fails. So each opening tests this with a turn that is already taken. If the
-//! browser aborts the transaction, later ones call `commit` at once; otherwise they call it when their turn is taken.
+//! Calling `commit` right after the requests saves a round trip to the browser's storage. But
+//! Firefox then completes the transaction even if a request fails. So each opening tests this with
+//! a turn that is already taken. If the browser aborts the transaction, later ones call `commit` at
+//! once; otherwise they call it when their turn is taken.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -38,8 +40,8 @@ use super::reading::text;
 
 /// The rows of the current life are deleted when there are this many.
 const TIDY_EVERY: f64 = 64.0;
-/// Number of rows that an opening keeps. To write after its row was deleted, a worker would have to be frozen during
-/// almost as many openings.
+/// Number of rows that an opening keeps. To write after its row was deleted, a worker would have to
+/// be frozen during almost as many openings.
 const ROWS_MAX: usize = 1000;
 
 /// The turns of one opening of the database.
@@ -50,7 +52,8 @@ pub struct Turns {
     next: Cell<f64>,
     /// The first turn that still has its row.
     kept: Cell<f64>,
-    /// True if a transaction has failed since the last clean-up. It may have left an entry that the journal does not know.
+    /// True if a transaction has failed since the last clean-up. It may have left an entry that the
+    /// journal does not know.
     has_failed: Cell<bool>,
     /// True if the result of the last transaction is unknown. It may have taken the turn `next`.
     unsure: Cell<bool>,
@@ -69,7 +72,8 @@ struct Turn {
 }
 
 impl Turns {
-    /// Takes over the database from its previous owner. Fails if the database has an owner with a higher epoch.
+    /// Takes over the database from its previous owner. Fails if the database has an owner with a
+    /// higher epoch.
     pub async fn begin(connection: &Connection, epoch: f64) -> Result<Turns, IoError> {
         let inherited: Rc<Cell<Option<Inherited>>> = Rc::default();
         let asked = Rc::clone(&inherited);
@@ -164,7 +168,8 @@ impl Turns {
         Ok(())
     }
 
-    /// Call this after a transaction with its result. Returns the actual result, which may be a success after an error.
+    /// Call this after a transaction with its result. Returns the actual result, which may be a
+    /// success after an error.
     pub async fn taken(
         &self,
         connection: &Connection,
@@ -178,7 +183,8 @@ impl Turns {
             if self.lost.get() {
                 return Err(lost());
             }
-            // If the row exists, an earlier attempt was committed although the browser reported an error.
+            // If the row exists, an earlier attempt was committed although the browser reported an
+            // error.
             if last != Ok(self.next.get()) {
                 self.unsure.set(last.is_err());
                 return Err(error);
@@ -222,9 +228,9 @@ impl Turn {
     }
 }
 
-/// Commits the transaction if its turn was taken, else aborts it. This happens here and not earlier, because Firefox
-/// completes a transaction after `commit` even if a request fails. `prevent_default` keeps the error from ending the
-/// worker in Firefox.
+/// Commits the transaction if its turn was taken, else aborts it. This happens here and not
+/// earlier, because Firefox completes a transaction after `commit` even if a request fails.
+/// `prevent_default` keeps the error from ending the worker in Firefox.
 #[expect(deprecated, reason = "`commit` is by web-sys, and by no browser")]
 fn answered(event: Event) {
     let request = event.target().map(JsCast::unchecked_into::<IdbRequest>);
@@ -240,14 +246,15 @@ fn answered(event: Event) {
     }
 }
 
-/// Tests whether the browser aborts a transaction if a request fails after `commit`. To make one fail, adds a row that
-/// exists.
+/// Tests whether the browser aborts a transaction if a request fails after `commit`. To make one
+/// fail, adds a row that exists.
 async fn aborts_when_told_at_once(connection: &Connection, taken: Turn) -> bool {
     let refused = Rc::new(Cell::new(false));
     let requests = |transaction: &IdbTransaction| {
         let store = transaction.object_store(META)?;
         let added = store.add_with_key(&JsValue::NULL, &taken.key())?;
-        // Firefox completes the transaction only if another request follows the failed one. This one changes nothing.
+        // Firefox completes the transaction only if another request follows the failed one. This
+        // one changes nothing.
         store.put_with_key(&JsValue::NULL, &taken.key())?;
         let said = Rc::clone(&refused);
         let on_error = Closure::once_into_js(move |event: Event| {
@@ -264,8 +271,9 @@ async fn aborts_when_told_at_once(connection: &Connection, taken: Turn) -> bool 
     outcome.is_err() && refused.get()
 }
 
-/// A transaction in two steps on the store of small values: `answer` gets the result of the request that `ask` makes,
-/// and makes the requests that depend on it. An error of `answer` undoes everything.
+/// A transaction in two steps on the store of small values: `answer` gets the result of the request
+/// that `ask` makes, and makes the requests that depend on it. An error of `answer` undoes
+/// everything.
 async fn change<T: 'static>(
     connection: &Connection,
     ask: impl Fn(&IdbObjectStore) -> Result<IdbRequest, JsValue>,

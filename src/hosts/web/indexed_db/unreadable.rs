@@ -1,13 +1,16 @@
-//! Reads rows one by one, after a request for many has failed. A value that is lost for good is read as empty, which its
-//! owner then finds damaged. Its row stays, and every later read tries it again.
+//! Reads rows one by one, after a request for many has failed. A value that is lost for good is
+//! read as empty, which its owner then finds damaged. Its row stays, and every later read tries it
+//! again.
 //!
-//! Chromium and Firefox keep a large value in its own file, which a disk cleaner may delete, or a power cut may shorten. Only
-//! one error proves a loss: Chromium's for a missing file. Its `UnknownError` stands for a short file, but also for a lack of
-//! memory (`IDBRequestLoader`). Firefox's `NotReadableError` includes a denied access (`ClampResultCode`).
+//! Chromium and Firefox keep a large value in its own file, which a disk cleaner may delete, or a
+//! power cut may shorten. Only one error proves a loss: Chromium's for a missing file. Its
+//! `UnknownError` stands for a short file, but also for a lack of memory (`IDBRequestLoader`).
+//! Firefox's `NotReadableError` includes a denied access (`ClampResultCode`).
 //!
-//! After any other error a value is *suspect*, and its reads fail. It is lost once they have failed for `PATIENCE_MS`,
-//! provided that the browser can store and read another large value. An entry of the write-ahead log stays suspect, because a
-//! damaged one is deleted. Few entries have a file: see `FILELESS_BYTES_MAX`.
+//! After any other error a value is *suspect*, and its reads fail. It is lost once they have failed
+//! for `PATIENCE_MS`, provided that the browser can store and read another large value. An entry of
+//! the write-ahead log stays suspect, because a damaged one is deleted. Few entries have a file:
+//! see `FILELESS_BYTES_MAX`.
 
 use std::cell::{Cell, RefCell};
 
@@ -46,7 +49,8 @@ const PROBE_BYTES: usize = 1280 << 10;
 pub struct Unreadable {
     /// By store and key.
     suspects: RefCell<SortedMap<String, Suspect>>,
-    /// Set while the broker opens: the time that counts for a new suspect. Then a read waits instead of failing.
+    /// Set while the broker opens: the time that counts for a new suspect. Then a read waits
+    /// instead of failing.
     opening: Cell<Option<f64>>,
     is_probing: Cell<bool>,
     /// For each log, an offset below which the records were stored, although not all can be read.
@@ -64,7 +68,8 @@ impl Unreadable {
         self.opening.set(Some(0.0));
     }
 
-    /// Keeps the logs from taking a lost value at their end for a torn write, which they would delete without reporting a loss.
+    /// Keeps the logs from taking a lost value at their end for a torn write, which they would
+    /// delete without reporting a loss.
     pub fn end_opening(&self, opened: &mut Opened) {
         self.opening.set(None);
         for (log, end) in self.stored_ends.take() {

@@ -1,13 +1,13 @@
 //! WebKit does not clean up the transactions of a worker that is terminated.
 //!
-//! If `commit` was called before the storage has begun the transaction, it never ends, and every later transaction on
-//! its stores waits for it until the browser is closed. (This happened in 21 of 300 terminations of a worker that
-//! writes all the time, with WebKitGTK 2.50; bug 324094 is similar.) Without that call the transaction is aborted. If a
-//! worker ends while a transaction commits, its connection may stay open: the database can be used then, but not
-//! deleted.
+//! If `commit` was called before the storage has begun the transaction, it never ends, and every
+//! later transaction on its stores waits for it until the browser is closed. (This happened in 21
+//! of 300 terminations of a worker that writes all the time, with WebKitGTK 2.50; bug 324094 is
+//! similar.) Without that call the transaction is aborted. If a worker ends while a transaction
+//! commits, its connection may stay open: the database can be used then, but not deleted.
 //!
-//! So in WebKit no transaction calls `commit` before it has begun, and a worker closes its database before it is
-//! terminated, if it can.
+//! So in WebKit no transaction calls `commit` before it has begun, and a worker closes its database
+//! before it is terminated, if it can.
 
 use js_sys::{JsString, Reflect};
 use wasm_bindgen::prelude::wasm_bindgen;

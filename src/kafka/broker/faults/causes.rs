@@ -1,5 +1,6 @@
-//! Makes an injected error true. A real broker says that a member is unknown, or that a producer is fenced, only when it is so.
-//! Clients rely on that: they join as a new member, or give the transaction up, and the old one would block others until its timeout.
+//! Makes an injected error true. A real broker says that a member is unknown, or that a producer is
+//! fenced, only when it is so. Clients rely on that: they join as a new member, or give the
+//! transaction up, and the old one would block others until its timeout.
 
 use tabmq_base::time::Instant;
 use tabmq_coordinator::remove_member;

@@ -1,8 +1,10 @@
-//! Injected faults: a test makes clients' requests fail, get a late response, or lose their response.
+//! Injected faults: a test makes clients' requests fail, get a late response, or lose their
+//! response.
 //!
-//! The host keeps the faults, because all brokers count down the same ones. An error for one partition, or for one group of
-//! a batched request, takes that part out of the request (`requests`). The broker serves the rest as usual, and the part
-//! returns in the response with its error (`responses`).
+//! The host keeps the faults, because all brokers count down the same ones. An error for one
+//! partition, or for one group of a batched request, takes that part out of the request
+//! (`requests`). The broker serves the rest as usual, and the part returns in the response with its
+//! error (`responses`).
 
 mod causes;
 mod requests;
@@ -143,7 +145,8 @@ impl Faults {
         Some((token, reply))
     }
 
-    /// Lets the delayed replies leave now. Those to fetches lose their records, which a reset has deleted.
+    /// Lets the delayed replies leave now. Those to fetches lose their records, which a reset has
+    /// deleted.
     pub fn end_delays(&mut self, now: Instant) {
         for (at, _, reply) in &mut self.delayed {
             *at = now;
@@ -174,7 +177,8 @@ impl Broker {
         self.faults.source = Some(Source::Rules(rules));
     }
 
-    /// The reply for a request that is not to be carried out. Otherwise `body` loses the parts that have got an error.
+    /// The reply for a request that is not to be carried out. Otherwise `body` loses the parts that
+    /// have got an error.
     pub(super) fn fault_for(&mut self, asked: &Asked, body: &mut Request) -> Option<Reply> {
         let (source, api, client_id) = (
             self.faults.source?,
@@ -292,7 +296,8 @@ impl Broker {
         });
         // As in Kafka, a fetch does not wait if a partition has an error.
         match body {
-            // A session would lack the partitions that were taken out, and the client would never get their records.
+            // A session would lack the partitions that were taken out, and the client would never
+            // get their records.
             Request::Fetch(fetch) => (fetch.session_epoch, fetch.max_wait_ms) = (-1, 0),
             Request::ShareFetch(fetch) => {
                 share_fetch::name_all(
@@ -313,7 +318,8 @@ impl Broker {
             .collect()
     }
 
-    /// A request names a topic either by its name or by its id. This adds the other, if the topic exists.
+    /// A request names a topic either by its name or by its id. This adds the other, if the topic
+    /// exists.
     fn resolved(&self, mut target: Target) -> Target {
         if let Some(Topic { name, id }) = &mut target.topic {
             if !name.is_empty() {

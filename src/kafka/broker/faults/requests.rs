@@ -112,7 +112,8 @@ impl FaultFilters {
 /// Returns false to remove a group or a partition from the request.
 type Keep<'a> = &'a mut dyn FnMut(Target) -> bool;
 
-/// The innermost things that a request names: its partitions, its topics without partitions, and its groups without topics.
+/// The innermost things that a request names: its partitions, its topics without partitions, and
+/// its groups without topics.
 pub(super) fn targets(request: &mut Request) -> Vec<Target> {
     let mut all = Vec::new();
     retain_partitions(request, &mut |target| {
@@ -212,7 +213,8 @@ pub(super) fn retain_groups(request: &mut Request, keep: Keep<'_>) {
     }
 }
 
-/// Visits the partitions of a request, and its topics without partitions. A topic is removed with its last partition.
+/// Visits the partitions of a request, and its topics without partitions. A topic is removed with
+/// its last partition.
 pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
     let mut visitor = Visitor {
         keep,
@@ -220,7 +222,8 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
         list_at: 0,
         at: 0,
     };
-    // A row is the list of topics, a topic's `[name; id]`, its list of partitions, and a partition's index.
+    // A row is the list of topics, a topic's `[name; id]`, its list of partitions, and a
+    // partition's index.
     macro_rules! partitions {
         ($topics:expr, $key:tt, $partitions:ident $(. $index:ident)?) => {
             $topics.retain_mut(|topic| {

@@ -15,7 +15,8 @@ fn message() -> Option<StrBytes> {
     Some(StrBytes::from_static_str(MESSAGE))
 }
 
-/// Puts a part that was taken out of a request into the response, at the position that it had in the request.
+/// Puts a part that was taken out of a request into the response, at the position that it had in
+/// the request.
 pub(super) fn add(response: &mut Response, failure: &Failure) {
     match (
         &failure.target.group,
@@ -76,7 +77,8 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
         has_acknowledgements,
     } = failure;
     let code = error.code();
-    // A row is the list of topics, a topic's `[name; id]`, its list of partitions, a partition's index, and other fields.
+    // A row is the list of topics, a topic's `[name; id]`, its list of partitions, a partition's
+    // index, and other fields.
     macro_rules! entry {
         ($topics:expr, [$($name:ident)?; $($id:ident)?], $partitions:ident . $index:ident $(, $field:ident: $value:expr)*) => {{
             let parent = match ($topics).iter().position(|it| topic.is(&topic_of!(it, [$($name)?; $($id)?]))) {
@@ -153,7 +155,8 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
             }
         }
         Response::ShareFetch(it) => {
-            // The session still has the partition, so the broker may have reported another error for it.
+            // The session still has the partition, so the broker may have reported another error
+            // for it.
             for found in it.responses.iter_mut().filter(|it| it.topic_id == topic.id) {
                 found.partitions.retain(|it| it.partition_index != index);
             }

@@ -47,7 +47,8 @@ pub struct FaultRule {
     pub group_id: Option<String>,
     /// Only requests that name this topic match.
     pub topic: Option<String>,
-    /// Only requests that name this partition match. An error leaves other partitions of the request alone.
+    /// Only requests that name this partition match. An error leaves other partitions of the
+    /// request alone.
     pub partition: Option<i32>,
 }
 
@@ -82,7 +83,8 @@ impl FaultRule {
                 .is_none_or(|partition| target.partition == Some(partition))
     }
 
-    /// True if the rule's error applies to `target`, in a request that matches. `topic` only selects requests.
+    /// True if the rule's error applies to `target`, in a request that matches. `topic` only
+    /// selects requests.
     pub(super) fn covers(&self, target: &Target) -> bool {
         if self.partition.is_some() {
             self.matches(target)

@@ -23,11 +23,13 @@ pub(super) struct Target {
     pub group: Option<StrBytes>,
     pub topic: Option<Topic>,
     pub partition: Option<i32>,
-    /// Its position among the request's groups or topics. Some clients expect the same order in the response.
+    /// Its position among the request's groups or topics. Some clients expect the same order in the
+    /// response.
     pub at: usize,
     /// The position of a partition within its topic.
     pub partition_at: usize,
-    /// The position of the entry that contains the topic, in the APIs that have several lists of topics.
+    /// The position of the entry that contains the topic, in the APIs that have several lists of
+    /// topics.
     pub list_at: usize,
 }
 
@@ -45,7 +47,8 @@ impl Target {
 pub(super) struct Failure {
     pub target: Target,
     pub error: ErrorCode,
-    /// True if a ShareFetch has acknowledged records of the partition. They have an error field of their own.
+    /// True if a ShareFetch has acknowledged records of the partition. They have an error field of
+    /// their own.
     pub has_acknowledgements: bool,
 }
 

@@ -1,7 +1,7 @@
 //! Which client ids use which groups' offsets.
 //!
-//! A fetch names no group. So this is the only link to a group from a consumer that assigns itself partitions and commits without
-//! joining, and from one that is no longer a member.
+//! A fetch names no group. So this is the only link to a group from a consumer that assigns itself
+//! partitions and commits without joining, and from one that is no longer a member.
 
 use serde::Serialize;
 
@@ -15,7 +15,8 @@ use super::{CLOSED_MAX, topic_in_request};
 use crate::connections::Connections;
 use crate::{Broker, Conn};
 
-/// Beyond this many pairs of a group and a client id, the one that was used longest ago is forgotten.
+/// Beyond this many pairs of a group and a client id, the one that was used longest ago is
+/// forgotten.
 const GROUP_CLIENTS_MAX: usize = 1000;
 
 #[derive(Debug, Clone, Default)]
@@ -65,7 +66,8 @@ impl GroupClient {
         self.left_at = None;
     }
 
-    /// Partitions that don't exist are left out, and deleted topics are forgotten now and then, so that a client can't fill the memory.
+    /// Partitions that don't exist are left out, and deleted topics are forgotten now and then, so
+    /// that a client can't fill the memory.
     fn add(
         &mut self,
         image: &MetadataImage,

@@ -1,7 +1,9 @@
-//! Tells the host how far this broker's partitions and groups are, for `waitFor` and `drained` (`www/sdk/waits/`).
+//! Tells the host how far this broker's partitions and groups are, for `waitFor` and `drained`
+//! (`www/sdk/waits/`).
 //!
-//! The host asks directly instead of sending a request, so faults, quotas and metrics don't see it. The broker only reports what it
-//! has seen, and the host draws the conclusions. `www/sdk/waits/progress.d.ts` describes the fields of the report.
+//! The host asks directly instead of sending a request, so faults, quotas and metrics don't see it.
+//! The broker only reports what it has seen, and the host draws the conclusions.
+//! `www/sdk/waits/progress.d.ts` describes the fields of the report.
 //!
 //! All times are dates, because the host compares those of several brokers.
 
@@ -31,7 +33,8 @@ use probes::SearchResult;
 use readers::{ReaderReport, Readers};
 use unknown_topics::{UnknownTopicReport, UnknownTopics};
 
-/// How many clients are remembered after their connections have closed. They may have crashed in the middle of their work.
+/// How many clients are remembered after their connections have closed. They may have crashed in
+/// the middle of their work.
 const CLOSED_MAX: usize = 64;
 
 /// What the broker remembers of its clients' requests.
@@ -112,7 +115,8 @@ struct Log {
     shares: Vec<ShareProgress>,
 }
 
-/// Runs a turn of the broker, and reports its progress. A probe that needs storage has its result in a later call.
+/// Runs a turn of the broker, and reports its progress. A probe that needs storage has its result
+/// in a later call.
 pub fn progress(broker: &mut Broker, now: Instant, probes: &[Probe]) -> Progress {
     broker.handle(now, Input::Tick);
 
@@ -168,7 +172,8 @@ pub fn progress(broker: &mut Broker, now: Instant, probes: &[Probe]) -> Progress
     progress
 }
 
-/// Finds the topic that a request names. Newer versions of a request have its id instead of its name.
+/// Finds the topic that a request names. Newer versions of a request have its id instead of its
+/// name.
 fn topic_in_request(image: &MetadataImage, name: &str, id: Uuid) -> Option<(TopicId, TopicName)> {
     let id = if name.is_empty() {
         TopicId(id)

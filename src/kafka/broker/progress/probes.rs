@@ -1,7 +1,7 @@
 //! Searches a log for the next record that a consumer would get.
 //!
-//! A commit below the log's end does not always mean that work is left: only transaction markers or aborted records may follow it,
-//! or compaction may have removed the rest.
+//! A commit below the log's end does not always mean that work is left: only transaction markers or
+//! aborted records may follow it, or compaction may have removed the rest.
 
 use bytes::Bytes;
 use serde::Serialize;
@@ -102,7 +102,8 @@ impl Broker {
         })
     }
 
-    /// Passes markers, aborted records and what compaction has removed. It stops where consumers must wait.
+    /// Passes markers, aborted records and what compaction has removed. It stops where consumers
+    /// must wait.
     fn search(&self, probe: Probe, bytes: &Bytes) -> Option<SearchResult> {
         let log = self.replicas.log(&self.partition_of(probe.log)?)?;
         let (_, _, high_watermark) = self.replicas.led(probe.log)?;

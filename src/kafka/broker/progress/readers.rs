@@ -1,6 +1,8 @@
-//! Which connections fetch which partitions, and what they were sent. A *reader* is such a connection.
+//! Which connections fetch which partitions, and what they were sent. A *reader* is such a
+//! connection.
 //!
-//! Only a fetch shows that a consumer has found its start, and that one without a group exists at all.
+//! Only a fetch shows that a consumer has found its start, and that one without a group exists at
+//! all.
 
 use serde::Serialize;
 
@@ -16,7 +18,8 @@ use super::{CLOSED_MAX, topic_in_request};
 use crate::connections::Connections;
 use crate::{Broker, Conn};
 
-/// Beyond this many client ids, all lookups are forgotten. They matter only until a consumer's first commit.
+/// Beyond this many client ids, all lookups are forgotten. They matter only until a consumer's
+/// first commit.
 const LOOKUP_CLIENTS_MAX: usize = 1000;
 /// The lookups of a client with a longer id are not kept.
 const CLIENT_ID_BYTES_MAX: usize = 255;
@@ -144,8 +147,9 @@ impl Reader {
         }
     }
 
-    /// Forgets deleted topics. But a session that knows a topic by name goes on in the next topic of that name, and its client
-    /// doesn't repeat the partitions whose offsets have stayed the same.
+    /// Forgets deleted topics. But a session that knows a topic by name goes on in the next topic
+    /// of that name, and its client doesn't repeat the partitions whose offsets have stayed the
+    /// same.
     fn follow_topics(&mut self, image: &MetadataImage, date: Instant) {
         self.topics.retain(|name, topic| {
             let current_id = image.topic_id(name);

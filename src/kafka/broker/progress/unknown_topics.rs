@@ -1,6 +1,7 @@
 //! The topics that did not exist when a client asked for them.
 //!
-//! librdkafka leaves such a topic out of the subscription that it sends to a classic group, so the group doesn't show it.
+//! librdkafka leaves such a topic out of the subscription that it sends to a classic group, so the
+//! group doesn't show it.
 
 use serde::Serialize;
 

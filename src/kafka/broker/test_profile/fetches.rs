@@ -1,6 +1,7 @@
-//! Ends idle fetches before their `max_wait_ms`. kafkajs waits for its fetch before it stops or sends a heartbeat, and sends
-//! nothing by which the broker could know that. So a fetch's wait grows with the time since its connection last got records:
-//! a test that has just consumed something ends at once, and an idle connection makes four requests a second.
+//! Ends idle fetches before their `max_wait_ms`. kafkajs waits for its fetch before it stops or
+//! sends a heartbeat, and sends nothing by which the broker could know that. So a fetch's wait
+//! grows with the time since its connection last got records: a test that has just consumed
+//! something ends at once, and an idle connection makes four requests a second.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
@@ -123,8 +124,9 @@ impl Fetcher {
             .as_millis() as i32
     }
 
-    /// A client that names its topics learns of a deletion only from a fetch that is waiting at that moment. With short fetches,
-    /// `reset` could create the topic again between two of them. The next fetch then gets the error that the long one would have got.
+    /// A client that names its topics learns of a deletion only from a fetch that is waiting at
+    /// that moment. With short fetches, `reset` could create the topic again between two of them.
+    /// The next fetch then gets the error that the long one would have got.
     pub(super) fn find_lost_topics(&mut self, image: &MetadataImage, request: &FetchRequest) {
         let earlier_topics = std::mem::take(&mut self.topics);
         let named = request

@@ -1,7 +1,9 @@
-//! Makes a classic member's heartbeat a long poll. Such a member learns of a rebalance only from a heartbeat's response, so the
-//! broker holds back "nothing new" until the group changes, the client sends another request, or its next heartbeat is near.
+//! Makes a classic member's heartbeat a long poll. Such a member learns of a rebalance only from a
+//! heartbeat's response, so the broker holds back "nothing new" until the group changes, the client
+//! sends another request, or its next heartbeat is near.
 //!
-//! That suits only clients that go on working meanwhile. kafkajs fetches nothing until it has the response, and Sarama doesn't close.
+//! That suits only clients that go on working meanwhile. kafkajs fetches nothing until it has the
+//! response, and Sarama doesn't close.
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
@@ -13,9 +15,11 @@ use tabmq_protocol::messages::{HeartbeatRequest, HeartbeatResponse, JoinGroupReq
 use crate::connections::Connections;
 use crate::{Asked, Broker, Conn};
 
-/// Just below the clients' default `heartbeat.interval.ms`, because librdkafka skips a heartbeat while another is under way.
+/// Just below the clients' default `heartbeat.interval.ms`, because librdkafka skips a heartbeat
+/// while another is under way.
 const HOLD_MAX: Duration = Duration::from_millis(2900);
-/// A response is held for at most the session timeout divided by this, because the client watches its session too.
+/// A response is held for at most the session timeout divided by this, because the client watches
+/// its session too.
 const SESSION_DIVISOR: u32 = 10;
 
 #[derive(Clone, Default)]
@@ -61,7 +65,8 @@ impl Heartbeats {
         self.hold_limits
             .retain(|known, _| *known != conn && connections.is_open(*known));
 
-        // Java's client closes only after all responses. Static members and Kafka Streams send no LeaveGroup that would end the hold.
+        // Java's client closes only after all responses. Static members and Kafka Streams send no
+        // LeaveGroup that would end the hold.
         let is_streams = asked
             .client
             .as_ref()
@@ -138,8 +143,8 @@ fn heartbeats_in_background(software: &str) -> bool {
 }
 
 impl Broker {
-    /// Asks the coordinator again for the members of groups that have changed, and sends the responses that must not wait any
-    /// longer. Returns true if it has asked.
+    /// Asks the coordinator again for the members of groups that have changed, and sends the
+    /// responses that must not wait any longer. Returns true if it has asked.
     pub(crate) fn release_heartbeats(&mut self, now: Instant) -> bool {
         let Some(profile) = &mut self.test_profile else {
             return false;

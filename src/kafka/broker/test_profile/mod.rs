@@ -1,5 +1,5 @@
-//! The profile `test`: it shortens the waits of clients that a test can't configure. It keeps to Kafka's protocol, and to its
-//! session and rebalance timeouts.
+//! The profile `test`: it shortens the waits of clients that a test can't configure. It keeps to
+//! Kafka's protocol, and to its session and rebalance timeouts.
 //!
 //! | module | the client's wait |
 //! |---|---|
@@ -21,12 +21,14 @@ use crate::{Asked, Broker, Conn, Origin};
 use fetches::Fetchers;
 use heartbeats::Heartbeats;
 
-/// The configs in which the profile differs from `kafka`. A host sets them before those of its user.
+/// The configs in which the profile differs from `kafka`. A host sets them before those of its
+/// user.
 pub const TEST_PROFILE_CONFIGS: &[(&str, &str)] = &[
     ("group.consumer.assignment.interval.ms", "0"),
     ("group.consumer.heartbeat.interval.ms", "100"),
     ("group.consumer.min.heartbeat.interval.ms", "50"),
-    // Members that start together then share the first generation. With 0, all but the first wait for a rebalance.
+    // Members that start together then share the first generation. With 0, all but the first wait
+    // for a rebalance.
     ("group.initial.rebalance.delay.ms", "5"),
     ("group.share.heartbeat.interval.ms", "100"),
     ("group.share.min.heartbeat.interval.ms", "50"),
@@ -39,7 +41,8 @@ pub(super) struct TestProfile {
     heartbeats: Heartbeats,
 }
 
-/// Gives a broker the profile's behaviour. It is no method, so that the released `Broker` gets none.
+/// Gives a broker the profile's behaviour. It is no method, so that the released `Broker` gets
+/// none.
 pub fn use_test_profile(broker: &mut Broker) {
     broker.test_profile = Some(TestProfile::default());
 }
@@ -81,7 +84,8 @@ impl Broker {
         }
     }
 
-    /// True if the connection's current request is a fetch that will get an error for a topic that was created again.
+    /// True if the connection's current request is a fetch that will get an error for a topic that
+    /// was created again.
     pub(super) fn is_fetch_of_lost_topics(&self, conn: Conn) -> bool {
         self.test_profile
             .as_ref()

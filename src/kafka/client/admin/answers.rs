@@ -650,8 +650,8 @@ fn plain(assignment: Assignment) -> Vec<(String, Vec<i32>)> {
         .collect()
 }
 
-/// Completes the description of a member that uses no classic protocol: with its metadata and assignment as a classic member
-/// would have sent them.
+/// Completes the description of a member that uses no classic protocol: with its metadata and
+/// assignment as a classic member would have sent them.
 fn as_classic(
     member: MemberDescription,
     subscribed: &[messages::TopicName],

@@ -13,8 +13,8 @@ pub struct NewTopic {
     pub partitions: Option<i32>,
     /// The replication factor; `None` for the broker's default.
     pub replication_factor: Option<i16>,
-    /// Each partition's replicas, preferred leader first. Empty: the controller places them. Otherwise the two numbers above are
-    /// `None`.
+    /// Each partition's replicas, preferred leader first. Empty: the controller places them.
+    /// Otherwise the two numbers above are `None`.
     pub replicas: Vec<(i32, Vec<i32>)>,
     /// Configs by name.
     pub configs: Vec<(String, String)>,
@@ -26,7 +26,8 @@ pub type ConfigChange = (String, Option<String>);
 /// A partition and its new replicas, preferred leader first; `None` cancels a reassignment.
 pub type NewReplicas = (i32, Option<Vec<i32>>);
 
-/// A topic, its new number of partitions, and the replicas of each new one. No replicas: the controller places them.
+/// A topic, its new number of partitions, and the replicas of each new one. No replicas: the
+/// controller places them.
 pub type NewPartitions = (String, i32, Vec<Vec<i32>>);
 
 /// Which transactional ids to list. What is empty or `None` matches all.
@@ -53,7 +54,8 @@ pub struct HangingTransaction {
     pub producer_id: i64,
     /// Its epoch.
     pub producer_epoch: i16,
-    /// The epoch of the coordinator that ended the producer's last transaction in the partition; 0 if none has.
+    /// The epoch of the coordinator that ended the producer's last transaction in the partition; 0
+    /// if none has.
     pub coordinator_epoch: i32,
 }
 
@@ -158,7 +160,8 @@ pub enum AdminCall {
     ListPartitionReassignments(Option<Vec<(String, Vec<i32>)>>),
     /// Elect leaders for these partitions, or for all.
     ElectLeaders {
-        /// True for an unclean election, which may lose records; false to elect the preferred leader.
+        /// True for an unclean election, which may lose records; false to elect the preferred
+        /// leader.
         unclean: bool,
         /// Topic and partitions.
         partitions: Option<Vec<(String, Vec<i32>)>>,
@@ -177,14 +180,16 @@ pub enum AdminCall {
     ListTransactions(TransactionFilter),
     /// Describe a transactional id.
     DescribeTransaction(String),
-    /// Describe the producers that have written to a topic's partitions; none named: to all partitions.
+    /// Describe the producers that have written to a topic's partitions; none named: to all
+    /// partitions.
     DescribeProducers {
         /// The topic.
         topic: String,
         /// The partitions.
         partitions: Option<Vec<i32>>,
     },
-    /// Write an abort marker to one partition, for a transaction that its coordinator no longer has open.
+    /// Write an abort marker to one partition, for a transaction that its coordinator no longer has
+    /// open.
     AbortTransaction(HangingTransaction),
     /// Abort the open transaction of a transactional id, and fence its producer.
     ForceTerminateTransaction(String),
@@ -197,15 +202,16 @@ pub enum AdminCall {
         /// Why, in plain words: the coordinator tells it of the rebalance (KIP-800).
         reason: String,
     },
-    /// Take a member out of a share group, by sending its last heartbeat. Share groups have no LeaveGroup.
+    /// Take a member out of a share group, by sending its last heartbeat. Share groups have no
+    /// LeaveGroup.
     RemoveShareMember {
         /// The group.
         group: String,
         /// The member's id.
         member: String,
     },
-    /// Send the last heartbeat of a static member of a consumer group (KIP-848), so that another member may take its
-    /// instance id and its partitions.
+    /// Send the last heartbeat of a static member of a consumer group (KIP-848), so that another
+    /// member may take its instance id and its partitions.
     ReleaseStaticMember {
         /// The group.
         group: String,
@@ -514,8 +520,9 @@ pub struct GroupDescription {
     pub members: Vec<MemberDescription>,
 }
 
-/// One member of a group. `topics` and `assignment` come from the consumer protocol's data in the two fields before them.
-/// The assignment is a list: as a map it would become a JavaScript object, which has no room for a topic named `__proto__`.
+/// One member of a group. `topics` and `assignment` come from the consumer protocol's data in the
+/// two fields before them. The assignment is a list: as a map it would become a JavaScript object,
+/// which has no room for a topic named `__proto__`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[allow(missing_docs)]

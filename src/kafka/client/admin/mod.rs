@@ -24,8 +24,9 @@ use answers::conclude;
 pub use calls::*;
 use requests::{follow_up, request, version_max};
 
-/// A broker may replay a topic's records a little after the controller, or after its own start. The time counts from a call's first
-/// such answer, because the call may have waited for the brokers to come up.
+/// A broker may replay a topic's records a little after the controller, or after its own start. The
+/// time counts from a call's first such answer, because the call may have waited for the brokers to
+/// come up.
 const UNKNOWN_TOPIC_GRACE: Duration = Duration::from_millis(500);
 const FIND_VERSION_MAX: i16 = 3;
 
@@ -133,7 +134,8 @@ impl Client for Admin {
             self.on_result(now, tag, result);
         }
 
-        // The calls that wait for metadata go on. They must use it before the next call discards its topic's.
+        // The calls that wait for metadata go on. They must use it before the next call discards
+        // its topic's.
         let version = self.net.metadata_version();
         if std::mem::replace(&mut self.seen_metadata, version) != version {
             for task in self
@@ -203,16 +205,16 @@ impl Admin {
         }
     }
 
-    /// Prepares this client for one more independent user. An idle client forgets its metadata, so that the new user sees
-    /// the cluster as it is now.
+    /// Prepares this client for one more independent user. An idle client forgets its metadata, so
+    /// that the new user sees the cluster as it is now.
     pub fn add_user(&mut self) {
         if self.tasks.is_empty() {
             self.net.forget_cluster();
         }
     }
 
-    /// Starts a call that asks what this client may do with a resource. Its reply is `Names`, with Kafka's names of the
-    /// operations, or `Done` if the broker does not tell.
+    /// Starts a call that asks what this client may do with a resource. Its reply is `Names`, with
+    /// Kafka's names of the operations, or `Done` if the broker does not tell.
     pub fn authorized_operations(&mut self, now: Instant, id: CallId, resource: Resource) {
         self.take(now, ClientInput::Call(id, resource.into_call()));
         if let Some(task) = self.tasks.get_mut(&id) {
@@ -244,7 +246,8 @@ impl Admin {
         }
 
         match target(&call) {
-            // The metadata may be older than the topic's new partitions, so the call looks the topic up.
+            // The metadata may be older than the topic's new partitions, so the call looks the
+            // topic up.
             Target::Leaders(..) => self.forget_topic_of(&call),
             _ => self.net.refresh(now),
         }
@@ -493,7 +496,8 @@ impl Admin {
             return self.out.reply(id, Err(error));
         }
         task.unknown |= error.kind == FailureKind::Protocol(ErrorCode::RequestTimedOut);
-        // Brokers forward the call, so the controller has resigned while it had it. The next one may commit its records.
+        // Brokers forward the call, so the controller has resigned while it had it. The next one
+        // may commit its records.
         task.unknown |=
             error.kind == FailureKind::Protocol(ErrorCode::NotController) && self.net.is_kraft();
         task.last_error = Some(error);
@@ -504,7 +508,8 @@ impl Admin {
         self.tasks.insert(id, task);
     }
 
-    /// Kafka's brokers pass on no change of another broker's configs, and with ZooKeeper no call for the controller.
+    /// Kafka's brokers pass on no change of another broker's configs, and with ZooKeeper no call
+    /// for the controller.
     fn redirect(&self, task: &Task, error: &ClientError) -> Option<BrokerId> {
         let broker = match (&task.call, error.kind) {
             (_, FailureKind::Protocol(ErrorCode::NotController)) => self.net.controller()?,
@@ -533,8 +538,8 @@ fn is_done(call: &AdminCall, error: &ClientError) -> bool {
     error.kind == FailureKind::Protocol(done)
 }
 
-/// Kafka's table calls these errors retriable. For an admin's call they are final, because the controller knows every
-/// topic.
+/// Kafka's table calls these errors retriable. For an admin's call they are final, because the
+/// controller knows every topic.
 fn given_at_once(task: &mut Task, now: Instant, error: &ClientError) -> bool {
     let unknown = error.kind == FailureKind::Protocol(ErrorCode::UnknownTopicOrPartition)
         || error.kind == FailureKind::Protocol(ErrorCode::UnknownTopicId);
@@ -599,7 +604,8 @@ fn target(call: &AdminCall) -> Target {
     }
 }
 
-/// The code of a broker's refusal of a config: that of the client's own check, if both say the same.
+/// The code of a broker's refusal of a config: that of the client's own check, if both say the
+/// same.
 fn config_refusal(call: &AdminCall, message: &str) -> Option<Coded> {
     let same = |name: &str, value: &str| {
         refusals_of(name, value)

@@ -1,4 +1,5 @@
-//! Asks what the client may do with a resource (KIP-430), without changing anything. The resource need not exist.
+//! Asks what the client may do with a resource (KIP-430), without changing anything. The resource
+//! need not exist.
 
 use tabmq_protocol::messages::{DescribeClusterRequest, EndTxnRequest, ProducerId};
 use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
@@ -43,8 +44,9 @@ pub(super) fn probe(call: &AdminCall) -> (Request, i16) {
         ),
         // From version 6 on, a group that does not exist gets an error instead of its operations.
         Request::DescribeGroups(body) => (body.with_include_authorized_operations(true).into(), 5),
-        // No API lists the operations of a transactional id. Any broker checks the permission to end a transaction before
-        // it finds that it is not the coordinator, or that nobody has this producer id.
+        // No API lists the operations of a transactional id. Any broker checks the permission to
+        // end a transaction before it finds that it is not the coordinator, or that nobody has this
+        // producer id.
         Request::DescribeTransactions(body) => {
             let id = body
                 .transactional_ids

@@ -21,16 +21,20 @@ pub struct ConsumerOptions {
     pub protocol: GroupProtocol,
     /// The assignors that this member supports, the preferred one first. For the classic protocol.
     pub assignors: Vec<Strategy>,
-    /// `session.timeout.ms`: the coordinator removes a member that sends no heartbeat for this long.
+    /// `session.timeout.ms`: the coordinator removes a member that sends no heartbeat for this
+    /// long.
     pub session_timeout: Duration,
-    /// `max.poll.interval.ms` (KIP-62): a member leaves its group when the host works on a batch for longer than this,
-    /// and joins again when the host is done. A rebalance waits for a member for as long.
+    /// `max.poll.interval.ms` (KIP-62): a member leaves its group when the host works on a batch
+    /// for longer than this, and joins again when the host is done. A rebalance waits for a member
+    /// for as long.
     pub max_poll_interval: Duration,
-    /// `max.poll.records`: the most records in one batch for the host; `None` for all that were fetched.
+    /// `max.poll.records`: the most records in one batch for the host; `None` for all that were
+    /// fetched.
     pub max_poll_records: Option<usize>,
     /// `heartbeat.interval.ms`.
     pub heartbeat_interval: Duration,
-    /// `auto.commit.interval.ms`: the shortest time between two automatic commits; `None` leaves commits to the host.
+    /// `auto.commit.interval.ms`: the shortest time between two automatic commits; `None` leaves
+    /// commits to the host.
     pub auto_commit: Option<Duration>,
     /// `fetch.min.bytes`: a broker answers a fetch at once when it has this many bytes; at least 1.
     pub fetch_min_bytes: i32,
@@ -40,7 +44,8 @@ pub struct ConsumerOptions {
     pub partition_bytes: i32,
     /// `fetch.max.wait.ms`: how long a broker holds a fetch that has no new records.
     pub fetch_wait: Duration,
-    /// `isolation.level`: true for `read_committed`, which leaves out the records of open and aborted transactions.
+    /// `isolation.level`: true for `read_committed`, which leaves out the records of open and
+    /// aborted transactions.
     pub read_committed: bool,
     /// `allow.auto.create.topics`: subscribing to an unknown topic may create it.
     pub create_topics: bool,
@@ -67,20 +72,22 @@ pub enum ConsumerCall {
     Subscribe {
         /// The topics.
         topics: Vec<TopicName>,
-        /// Where to start without a committed offset: true for the log start offset, false for the end.
+        /// Where to start without a committed offset: true for the log start offset, false for the
+        /// end.
         from_beginning: bool,
     },
     /// Join the group and start to read.
     Start,
-    /// Ask for the next batches, each of another partition. Without any, the result is empty after `wait`.
+    /// Ask for the next batches, each of another partition. Without any, the result is empty after
+    /// `wait`.
     Poll {
         /// The most batches.
         batches_max: usize,
         /// The longest wait.
         wait: Duration,
     },
-    /// Report that the handler has finished every record of a batch below `next` and goes on. `max_poll_interval`
-    /// starts again.
+    /// Report that the handler has finished every record of a batch below `next` and goes on.
+    /// `max_poll_interval` starts again.
     Progress {
         /// The batch's topic.
         topic: TopicName,
@@ -102,19 +109,21 @@ pub enum ConsumerCall {
         topic: TopicName,
         /// The partition.
         partition: i32,
-        /// The first offset that the handler has not finished. If it is inside the batch, the rest is handed out again.
+        /// The first offset that the handler has not finished. If it is inside the batch, the rest
+        /// is handed out again.
         next: i64,
     },
     /// Commit offsets: of each partition the next offset to read.
     Commit(Vec<(TopicName, i32, i64, Option<String>)>),
-    /// Move the position of a partition. The group's next commit has the new offset as well. In a partition that is not
-    /// assigned, the seek waits until it is.
+    /// Move the position of a partition. The group's next commit has the new offset as well. In a
+    /// partition that is not assigned, the seek waits until it is.
     Seek {
         /// The partition's topic.
         topic: TopicName,
         /// The partition to move in.
         partition: i32,
-        /// The offset to read next, or one of ListOffsets' timestamps: `LATEST` (-1) or `EARLIEST` (-2).
+        /// The offset to read next, or one of ListOffsets' timestamps: `LATEST` (-1) or `EARLIEST`
+        /// (-2).
         offset: i64,
     },
     /// Pause partitions; none named: the whole topic.
@@ -141,8 +150,8 @@ pub enum ConsumerReply {
 /// An event of a consumer or share consumer.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ConsumerEvent {
-    /// The member has its assignment in a new generation. Of a consumer without a group: it is known from where each
-    /// partition is read.
+    /// The member has its assignment in a new generation. Of a consumer without a group: it is
+    /// known from where each partition is read.
     Assigned {
         /// The generation.
         generation: Generation,
@@ -155,12 +164,13 @@ pub enum ConsumerEvent {
         /// The partitions assigned to this member.
         partitions: SortedMap<TopicName, Vec<i32>>,
     },
-    /// A rebalance begins, and this member gives up these partitions. Their records that are not committed will be read
-    /// again, perhaps by another member.
+    /// A rebalance begins, and this member gives up these partitions. Their records that are not
+    /// committed will be read again, perhaps by another member.
     Revoked(SortedMap<TopicName, Vec<i32>>),
     /// The coordinator removed this member; others may have its partitions already.
     Lost,
-    /// This member leads its group, and the host's assignor is to divide the partitions. `ConsumerCall::Assign` answers.
+    /// This member leads its group, and the host's assignor is to divide the partitions.
+    /// `ConsumerCall::Assign` answers.
     Assign {
         /// The generation of the assignment.
         generation: Generation,
@@ -175,17 +185,20 @@ pub enum ConsumerEvent {
     Heartbeat,
     /// The coordinator stored these offsets: of each partition the next one to read.
     Committed(Vec<(TopicName, i32, i64)>),
-    /// Of a share consumer: the broker has not taken the acknowledgements of these records, or has ended their locks while a
-    /// handler works on them. They may be delivered again, perhaps to another member.
+    /// Of a share consumer: the broker has not taken the acknowledgements of these records, or has
+    /// ended their locks while a handler works on them. They may be delivered again, perhaps to
+    /// another member.
     NotAcknowledged {
         /// Why, with the topic and the partition.
         error: ClientError,
         /// The records' offsets.
         offsets: Vec<i64>,
     },
-    /// A partition can't be read. The consumer reads the others, and tries this one again. Without a partition, a request
-    /// that the consumer repeats by itself has failed, such as an automatic commit.
+    /// A partition can't be read. The consumer reads the others, and tries this one again. Without
+    /// a partition, a request that the consumer repeats by itself has failed, such as an automatic
+    /// commit.
     PartitionFailed(ClientError),
-    /// The consumer can't continue, for example because it lacks a permission. The host must close it.
+    /// The consumer can't continue, for example because it lacks a permission. The host must close
+    /// it.
     Crashed(ClientError),
 }

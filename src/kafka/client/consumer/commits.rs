@@ -1,4 +1,5 @@
-//! How far the host has read each partition, and what the group has stored of it: OffsetFetch and OffsetCommit.
+//! How far the host has read each partition, and what the group has stored of it: OffsetFetch and
+//! OffsetCommit.
 
 use std::collections::VecDeque;
 
@@ -46,8 +47,8 @@ struct Progress {
     leader_epoch: i32,
     /// The last committed offset.
     committed: Option<i64>,
-    /// A commit that the coordinator refused because it does not know the partition. The partition was deleted, or is
-    /// too new for this coordinator.
+    /// A commit that the coordinator refused because it does not know the partition. The partition
+    /// was deleted, or is too new for this coordinator.
     refused: Option<i64>,
 }
 
@@ -57,7 +58,8 @@ impl Progress {
             .is_some_and(|processed| self.committed != Some(processed))
     }
 
-    /// True while a rebalance, or the end of the consumer, has to wait for a commit. A refused commit is not repeated.
+    /// True while a rebalance, or the end of the consumer, has to wait for a commit. A refused
+    /// commit is not repeated.
     fn is_awaited(&self) -> bool {
         self.is_uncommitted() && self.refused != self.processed
     }
@@ -105,8 +107,8 @@ pub(super) struct Answer {
 /// What the host is doing with its batches.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct HostWork {
-    /// True while the host works on partitions that this member gives up or has a start for. Until then it is open whether
-    /// their starts are needed.
+    /// True while the host works on partitions that this member gives up or has a start for. Until
+    /// then it is open whether their starts are needed.
     pub may_commit: bool,
     /// True if the host has finished all fetched records.
     pub is_caught_up: bool,
@@ -123,7 +125,8 @@ pub(super) struct Commits {
     /// Those of them whose `processed` is not committed.
     uncommitted: SortedSet<TopicPartition>,
     pub starts: StartCommits,
-    /// The topics that the progress and the starts belong to. The metadata may lack a topic that was deleted.
+    /// The topics that the progress and the starts belong to. The metadata may lack a topic that
+    /// was deleted.
     topic_ids: TopicIds,
     /// The generation in which they were assigned.
     generation: Option<Generation>,
@@ -228,8 +231,8 @@ impl Commits {
         true
     }
 
-    /// Begins a generation with these new partitions, whose committed offsets are fetched next. Of the earlier ones only
-    /// those that are `kept` remain.
+    /// Begins a generation with these new partitions, whose committed offsets are fetched next. Of
+    /// the earlier ones only those that are `kept` remain.
     pub fn assign(
         &mut self,
         now: Instant,
@@ -260,12 +263,14 @@ impl Commits {
         }
     }
 
-    /// Partitions are revoked: what is processed can be committed. If these are `all`, committed offsets are no longer of use.
+    /// Partitions are revoked: what is processed can be committed. If these are `all`, committed
+    /// offsets are no longer of use.
     pub fn revoke(&mut self, all: bool) {
         self.fetch_at.take_if(|_| all);
     }
 
-    /// The partitions are lost, and nothing can be committed for them. The host's commits fail with this error.
+    /// The partitions are lost, and nothing can be committed for them. The host's commits fail with
+    /// this error.
     pub fn lose(&mut self, partitions: &[TopicPartition], error: ErrorCode, out: &mut Out) {
         for tp in partitions {
             self.partitions.remove(tp);
@@ -277,14 +282,16 @@ impl Commits {
         self.fail_calls(&ClientError::protocol(error, None), out);
     }
 
-    /// Every record of the partition below `next` is processed; the last one is of this leader epoch.
+    /// Every record of the partition below `next` is processed; the last one is of this leader
+    /// epoch.
     pub fn processed(&mut self, tp: &TopicPartition, next: i64, leader_epoch: i32) {
         self.change(tp, &|progress| {
             (progress.processed, progress.leader_epoch) = (Some(next), leader_epoch)
         });
     }
 
-    /// The host has moved the position, to an offset that may not be known yet. The next commit has that one.
+    /// The host has moved the position, to an offset that may not be known yet. The next commit has
+    /// that one.
     pub fn moved(&mut self, tp: &TopicPartition, offset: Option<i64>) {
         self.change(tp, &|progress| {
             (progress.processed, progress.leader_epoch) = (offset, -1)
@@ -303,8 +310,8 @@ impl Commits {
         })
     }
 
-    /// True while a rebalance, or the end of the consumer, has to wait for commits of these partitions. `others`: the number
-    /// of the other ones.
+    /// True while a rebalance, or the end of the consumer, has to wait for commits of these
+    /// partitions. `others`: the number of the other ones.
     pub fn are_awaited(
         &self,
         member: &Member,
@@ -330,7 +337,8 @@ impl Commits {
     pub fn act(&mut self, turn: &mut Turn<'_>, member: &Member, host: HostWork, out: &mut Out) {
         self.fetch_if_due(turn, !host.may_commit && member.generation.is_some());
 
-        // Committed in the next generation, offsets could overwrite those of the partitions' new members.
+        // Committed in the next generation, offsets could overwrite those of the partitions' new
+        // members.
         let is_over = self.is_over(member) && !mutated(Mutation::CommitsOutliveGeneration);
         if is_over {
             self.fail_calls(
@@ -425,7 +433,8 @@ impl Commits {
         self.fetch_at = Some(turn.now + RETRY);
     }
 
-    /// Takes the response to OffsetFetch. Returns the committed offsets; `None` if they are not known yet.
+    /// Takes the response to OffsetFetch. Returns the committed offsets; `None` if they are not
+    /// known yet.
     pub fn on_fetched(
         &mut self,
         turn: &mut Turn<'_>,
@@ -534,7 +543,8 @@ impl Commits {
                 .clone()
                 .map(StrBytes::from_string)
                 .unwrap_or_default();
-            // Null tells tabmq's brokers to keep an offset that the partition's member has committed meanwhile.
+            // Null tells tabmq's brokers to keep an offset that the partition's member has
+            // committed meanwhile.
             let is_offer = kind == Kind::Starts
                 && !self
                     .partitions
@@ -733,7 +743,8 @@ impl Commits {
                 Err(ClientError::protocol(ErrorCode::RebalanceInProgress, None)),
             );
         }
-        // The commit would have no generation, and an empty group takes such a commit for an admin's.
+        // The commit would have no generation, and an empty group takes such a commit for an
+        // admin's.
         if let Some(error) = self.lost {
             return out.reply(call, Err(ClientError::protocol(error, None)));
         }
@@ -793,7 +804,8 @@ fn first_error(body: &OffsetFetchResponse) -> Option<ClientError> {
     })
 }
 
-/// A partition's error. Those about the membership are repeated for each partition, and say nothing about its topic.
+/// A partition's error. Those about the membership are repeated for each partition, and say nothing
+/// about its topic.
 fn error_in(error: ErrorCode, topic: &str) -> ClientError {
     let failure = ClientError::protocol(error, None);
     match Reaction::to(error) {
@@ -821,7 +833,8 @@ mod tests {
     use tabmq_base::types::BrokerId;
     use tabmq_protocol::Request;
 
-    /// While a member waits for its next assignment, it is in a new generation already, and others have its partitions.
+    /// While a member waits for its next assignment, it is in a new generation already, and others
+    /// have its partitions.
     #[test]
     fn offsets_are_committed_in_the_generation_in_which_their_partitions_were_assigned_and_in_no_other()
      {

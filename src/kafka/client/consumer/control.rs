@@ -8,35 +8,43 @@ use super::{Consumer, ConsumerNotice, ConsumerReply};
 
 /// The calls of such a host. Each takes effect in the next turn.
 pub trait DeliveryControl {
-    /// Tells a new consumer how many batches its host works on at a time. They share one bound on memory.
+    /// Tells a new consumer how many batches its host works on at a time. They share one bound on
+    /// memory.
     fn set_concurrency(&mut self, batches: usize);
 
-    /// For a new consumer whose host gives a batch back unfinished when the partition's turn is over. Each batch then has
-    /// about twice as many records as the host has finished of the last one, so that few are copied in vain.
+    /// For a new consumer whose host gives a batch back unfinished when the partition's turn is
+    /// over. Each batch then has about twice as many records as the host has finished of the last
+    /// one, so that few are copied in vain.
     fn pace_batches(&mut self);
 
-    /// While this is on, an automatic commit leaves as soon as the host has finished all fetched records, instead of at the
-    /// end of the interval. It is for the times when somebody waits for the commit.
+    /// While this is on, an automatic commit leaves as soon as the host has finished all fetched
+    /// records, instead of at the end of the interval. It is for the times when somebody waits for
+    /// the commit.
     fn set_prompt_commits(&mut self, is_prompt: bool);
 
     /// Makes a new consumer keep the start positions that an earlier one has chosen.
     fn keep_starts_of(&mut self, earlier: &Self);
 
-    /// A call that ends when the start of each assigned partition is known and, with automatic commits, stored. Then no
-    /// later record is skipped. It also ends after `wait`, since a partition may have no leader. Nothing is fetched meanwhile.
+    /// A call that ends when the start of each assigned partition is known and, with automatic
+    /// commits, stored. Then no later record is skipped. It also ends after `wait`, since a
+    /// partition may have no leader. Nothing is fetched meanwhile.
     fn await_starts(&mut self, now: Instant, id: CallId, wait: Duration);
 
-    /// Pauses a partition before a retry. Call it before the host gives back its batch. A seek or a rebalance ends the pause.
+    /// Pauses a partition before a retry. Call it before the host gives back its batch. A seek or a
+    /// rebalance ends the pause.
     fn postpone(&mut self, now: Instant, tp: &TopicPartition, pause: Duration);
 
-    /// Requests metadata, because the host has heard that a topic was created, has grown or was deleted.
+    /// Requests metadata, because the host has heard that a topic was created, has grown or was
+    /// deleted.
     fn refresh_metadata(&mut self, now: Instant);
 
-    /// Says that the host will not run for a while, like a frozen page, or that it runs again. The member then leaves its
-    /// group, so that others get its partitions, or joins again. A static member stays.
+    /// Says that the host will not run for a while, like a frozen page, or that it runs again. The
+    /// member then leaves its group, so that others get its partitions, or joins again. A static
+    /// member stays.
     fn set_suspended(&mut self, now: Instant, is_suspended: bool);
 
-    /// Takes what the host should log. Waits are found only here, so call it at least once a second while the host waits.
+    /// Takes what the host should log. Waits are found only here, so call it at least once a second
+    /// while the host waits.
     fn take_notices(&mut self, now: Instant) -> Vec<ConsumerNotice>;
 }
 

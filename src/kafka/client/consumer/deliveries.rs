@@ -1,6 +1,7 @@
-//! Batches on their way to the host: its poll, which waits for batches, and the batches that it works on. The host has at
-//! most one batch of a partition at a time, so records stay in order; partitions are independent. A partition that pauses
-//! before a retry has no batch with the host, so nothing else waits for it.
+//! Batches on their way to the host: its poll, which waits for batches, and the batches that it
+//! works on. The host has at most one batch of a partition at a time, so records stay in order;
+//! partitions are independent. A partition that pauses before a retry has no batch with the host,
+//! so nothing else waits for it.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
@@ -28,7 +29,8 @@ struct WithHost {
     /// The offset after its last record.
     next: i64,
     leader_epoch: i32,
-    /// True if the position was moved, or the partition lost, since then: the host's result for this batch is ignored.
+    /// True if the position was moved, or the partition lost, since then: the host's result for
+    /// this batch is ignored.
     moot: bool,
 }
 
@@ -123,7 +125,8 @@ impl Deliveries {
         !self.batches.contains_key(tp) && !self.is_postponed(tp)
     }
 
-    /// Hands out no further batch of a partition before this time, if the host's batch of it still counts.
+    /// Hands out no further batch of a partition before this time, if the host's batch of it still
+    /// counts.
     pub fn postpone(&mut self, tp: &TopicPartition, until: Instant) {
         if self.batches.get(tp).is_some_and(|batch| !batch.moot) {
             self.postponed.insert(tp.clone(), until);
@@ -141,8 +144,8 @@ impl Deliveries {
         batch.finished(next).filter(|finished| !finished.is_nothing)
     }
 
-    /// The host gives back its batch of this partition. Returns what it has finished. An offset outside of the batch does
-    /// not count, and the host still has the batch.
+    /// The host gives back its batch of this partition. Returns what it has finished. An offset
+    /// outside of the batch does not count, and the host still has the batch.
     pub fn give_back(&mut self, tp: &TopicPartition, next: i64) -> Option<Finished> {
         let batch = self.batches.get(tp)?;
         let finished = batch.finished(next);
@@ -152,7 +155,8 @@ impl Deliveries {
         finished
     }
 
-    /// What becomes of the host's batch of this partition does not matter any more, and there is nothing to retry.
+    /// What becomes of the host's batch of this partition does not matter any more, and there is
+    /// nothing to retry.
     pub fn ignore(&mut self, tp: &TopicPartition) {
         self.postponed.remove(tp);
         if let Some(batch) = self.batches.get_mut(tp) {
@@ -173,7 +177,8 @@ impl Deliveries {
         self.batches.keys().any(of)
     }
 
-    /// Of these partitions, the one whose batch the host has had longest, if its result still counts.
+    /// Of these partitions, the one whose batch the host has had longest, if its result still
+    /// counts.
     pub fn counted(&self, of: impl Fn(&TopicPartition) -> bool) -> Option<&TopicPartition> {
         let counted = self
             .batches

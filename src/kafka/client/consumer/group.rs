@@ -1,5 +1,5 @@
-//! A consumer as a member of its group: it passes the membership's events on to the other parts, and makes a rebalance
-//! wait until the host has finished.
+//! A consumer as a member of its group: it passes the membership's events on to the other parts,
+//! and makes a rebalance wait until the host has finished.
 
 use tabmq_base::time::{Instant, earliest};
 use tabmq_base::types::{Generation, TopicPartition};
@@ -18,7 +18,8 @@ pub(super) struct Group {
     pub membership: Box<dyn Membership>,
     /// False before the first assignment, and from the loss of all partitions until the next one.
     pub is_assigned: bool,
-    /// True once the group has rebalanced while this member read partitions. It probably has other members then.
+    /// True once the group has rebalanced while this member read partitions. It probably has other
+    /// members then.
     pub has_rebalanced: bool,
 }
 
@@ -103,7 +104,8 @@ impl Consumer {
             group.has_rebalanced |= self.fetcher.located() > 0;
         }
 
-        // Revoked partitions are no longer read. The rebalance has waited for their batches as long as it could.
+        // Revoked partitions are no longer read. The rebalance has waited for their batches as long
+        // as it could.
         if let Some(late) = self.deliveries.counted(|tp| !self.fetcher.reads(tp)) {
             self.notices.push(ConsumerNotice::Overdue(late.clone()));
         }
@@ -247,23 +249,25 @@ impl Consumer {
         self.in_group(now, |membership, turn| membership.check_metadata(turn));
     }
 
-    /// True while the host works on a batch of these partitions, or what it has finished of them is to be committed before
-    /// the member may go. `others`: the number of assigned partitions that are not among them.
+    /// True while the host works on a batch of these partitions, or what it has finished of them is
+    /// to be committed before the member may go. `others`: the number of assigned partitions that
+    /// are not among them.
     fn is_unfinished(&self, others: usize, of: impl Fn(&TopicPartition) -> bool) -> bool {
         let member = self.group.as_ref().map(|group| group.membership.member());
         self.deliveries.is_busy_with(&of)
             || member.is_some_and(|member| self.commits.are_awaited(member, others, &of))
     }
 
-    /// The host ends before it can hear any answer: commits and leaves at once. The requests have one connection, so they
-    /// are served in this order.
+    /// The host ends before it can hear any answer: commits and leaves at once. The requests have
+    /// one connection, so they are served in this order.
     pub(super) fn depart(&mut self, now: Instant) {
         if self.commit_at_once(now) {
             self.in_group(now, |membership, turn| membership.leave(turn));
         }
     }
 
-    /// Sends the automatic commits without waiting for earlier ones. False if the consumer is not in a group.
+    /// Sends the automatic commits without waiting for earlier ones. False if the consumer is not
+    /// in a group.
     pub(super) fn commit_at_once(&mut self, now: Instant) -> bool {
         let Some(Group {
             coordinator,

@@ -1,5 +1,5 @@
-//! The consumer. It is a member of a group, or reads whole topics without one. It waits for nothing itself and only puts
-//! its parts together, each of which owns its requests:
+//! The consumer. It is a member of a group, or reads whole topics without one. It waits for nothing
+//! itself and only puts its parts together, each of which owns its requests:
 //!
 //! - `group` and `membership`: which partitions are assigned to it;
 //! - `start_positions`: where it begins in a partition without a committed offset;
@@ -51,7 +51,8 @@ pub struct Consumer {
     request_timeout: Duration,
     net: Net,
     out: Out,
-    /// The subscription. True for topics that are read from the log start offset if there is no committed offset.
+    /// The subscription. True for topics that are read from the log start offset if there is no
+    /// committed offset.
     topics: SortedMap<TopicName, bool>,
     /// `None` reads all partitions of the topics.
     group: Option<Group>,
@@ -61,7 +62,8 @@ pub struct Consumer {
     start_positions: StartPositions,
     /// The call of `await_starts`, with its deadline.
     awaits_starts: Option<(CallId, Instant)>,
-    /// The time of a turn that has left its fetched records or new metadata for a second turn, which follows its outputs.
+    /// The time of a turn that has left its fetched records or new metadata for a second turn,
+    /// which follows its outputs.
     second_turn: Option<Instant>,
     notices: Notices,
     /// Seeks in partitions that are not assigned yet.
@@ -69,7 +71,8 @@ pub struct Consumer {
     started: bool,
     /// True while the host does not run, and the member stays out of its group.
     is_suspended: bool,
-    /// True once the host was told that the consumer can't continue. It reads no more, but still commits and leaves.
+    /// True once the host was told that the consumer can't continue. It reads no more, but still
+    /// commits and leaves.
     crashed: bool,
     /// `Net::metadata_version` when the topics were last checked.
     checked: Option<u64>,
@@ -225,8 +228,9 @@ impl Consumer {
         }
     }
 
-    /// Makes a new consumer a static member of its group (`group.instance.id`, KIP-345). When it closes, the group keeps its
-    /// partitions until its session ends, for the next consumer with this id.
+    /// Makes a new consumer a static member of its group (`group.instance.id`, KIP-345). When it
+    /// closes, the group keeps its partitions until its session ends, for the next consumer with
+    /// this id.
     #[must_use]
     pub fn with_instance_id(mut self, instance_id: String) -> Self {
         if let Some(group) = &mut self.group {
@@ -242,8 +246,9 @@ impl Consumer {
         self.commits.uncommitted().collect()
     }
 
-    /// The offset below which the host has finished all records of a partition. It passes markers and aborted records,
-    /// too. `None` until it is known, and while the host has a batch of the partition.
+    /// The offset below which the host has finished all records of a partition. It passes markers
+    /// and aborted records, too. `None` until it is known, and while the host has a batch of the
+    /// partition.
     pub fn position(&self, tp: &TopicPartition) -> Option<i64> {
         self.fetcher
             .position(tp)
@@ -256,7 +261,8 @@ impl Consumer {
             .is_paused(&TopicPartition::new(topic.clone(), partition))
     }
 
-    /// The error that the consumer is retrying, for a host whose wait for the first assignment has timed out.
+    /// The error that the consumer is retrying, for a host whose wait for the first assignment has
+    /// timed out.
     pub fn last_error(&self) -> Option<ErrorCode> {
         self.net.last_error().or(self.net.metadata_error())
     }
@@ -286,8 +292,8 @@ impl Consumer {
             self.crash(error);
         }
         self.follow_topics(now);
-        // The membership looks at new metadata last, so that new starts are on their way before a rebalance. It acts in
-        // the second turn.
+        // The membership looks at new metadata last, so that new starts are on their way before a
+        // rebalance. It acts in the second turn.
         self.second_turn = Some(now);
     }
 
@@ -324,7 +330,8 @@ impl Consumer {
                 let tp = TopicPartition::new(topic, partition);
                 let finished = self.deliveries.give_back(&tp, next);
                 match finished {
-                    // The host may be waiting for more records, and would get the same ones again at once.
+                    // The host may be waiting for more records, and would get the same ones again
+                    // at once.
                     Some(Finished {
                         is_nothing: true, ..
                     }) if !self.deliveries.is_postponed(&tp) => {

@@ -10,12 +10,14 @@ use super::Consumer;
 const NOTICES_MAX: usize = 10_000;
 /// The shortest time between two checks for waits. A check passes over all partitions.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// How long a wait lasts until it is reported, if its cause is a fault. Many tests give up after 5 s.
+/// How long a wait lasts until it is reported, if its cause is a fault. Many tests give up after 5
+/// s.
 const FAULT_QUIET: Duration = Duration::from_secs(3);
 /// The same for a wait that a healthy cluster has, too.
 const ORDINARY_QUIET: Duration = Duration::from_secs(10);
 
-/// Something that a consumer copes with, but that its user would want to know. A wait is reported once while it lasts.
+/// Something that a consumer copes with, but that its user would want to know. A wait is reported
+/// once while it lasts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ConsumerNotice {
@@ -28,15 +30,18 @@ pub enum ConsumerNotice {
         /// The offset that is read instead.
         to: i64,
     },
-    /// The host's batch of this partition has taken longer than `max.poll.interval.ms`, and will be delivered again.
+    /// The host's batch of this partition has taken longer than `max.poll.interval.ms`, and will be
+    /// delivered again.
     Overdue(TopicPartition),
-    /// The group has removed this member, with this error. Records that it has not committed will be delivered again.
+    /// The group has removed this member, with this error. Records that it has not committed will
+    /// be delivered again.
     Removed(ErrorCode),
     /// The consumer waits for its group's coordinator.
     NoCoordinator,
     /// The consumer waits for the end of a rebalance.
     NoAssignment,
-    /// The consumer waits for the end of a transaction that has sent offsets for its group (KIP-447).
+    /// The consumer waits for the end of a transaction that has sent offsets for its group
+    /// (KIP-447).
     PendingOffsets,
     /// The consumer waits for this topic to be created.
     NoTopic(TopicName),

@@ -1,4 +1,5 @@
-//! Start offsets on their way to the group. Once it has stored one, no member chooses that partition's start again.
+//! Start offsets on their way to the group. Once it has stored one, no member chooses that
+//! partition's start again.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
@@ -6,8 +7,8 @@ use tabmq_base::types::TopicPartition;
 
 use super::super::net::RETRY;
 
-/// How often a coordinator may answer that it doesn't know a partition. It learns of a new one within moments, and a
-/// deleted one must not hold up a rebalance.
+/// How often a coordinator may answer that it doesn't know a partition. It learns of a new one
+/// within moments, and a deleted one must not hold up a rebalance.
 const REFUSALS_MAX: u8 = 20;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -124,7 +125,8 @@ impl StartCommits {
         }
     }
 
-    /// A commit of starts has failed. Another member may commit before the next attempt, so that checks again.
+    /// A commit of starts has failed. Another member may commit before the next attempt, so that
+    /// checks again.
     pub fn failed(&mut self, now: Instant) {
         self.retry_at = Some(now + RETRY);
         for start in self.starts.values_mut() {

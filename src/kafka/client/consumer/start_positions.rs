@@ -1,13 +1,15 @@
 //! Where a consumer begins in a partition for which its group has no offset.
 //!
-//! "The end" means the end at the time when reading began. If it were looked up again after a rebalance or a restart, the
-//! records in between would be skipped. So a start is chosen once, and remembered until the group has an offset:
+//! "The end" means the end at the time when reading began. If it were looked up again after a
+//! rebalance or a restart, the records in between would be skipped. So a start is chosen once, and
+//! remembered until the group has an offset:
 //!
 //! - With automatic commits, it is committed at once.
-//! - Otherwise it is committed only in a rebalance, or if the group has other members. So a lone consumer that never
-//!   commits usually leaves no offsets, as its program expects.
+//! - Otherwise it is committed only in a rebalance, or if the group has other members. So a lone
+//!   consumer that never commits usually leaves no offsets, as its program expects.
 //!
-//! A partition that appears later has only records that came after the consumer's start, so it begins at offset 0.
+//! A partition that appears later has only records that came after the consumer's start, so it
+//! begins at offset 0.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
@@ -19,8 +21,8 @@ use super::{Consumer, ConsumerNotice, ConsumerReply};
 /// How long a closing consumer waits for its last check. The broker that it asks may be down.
 const LAST_CHECK_WAIT: Duration = Duration::from_millis(300);
 
-/// Before a consumer leaves, it finds the offsets that the next member will need: the start of a topic that was just
-/// recreated, and the result of a seek to the start or the end.
+/// Before a consumer leaves, it finds the offsets that the next member will need: the start of a
+/// topic that was just recreated, and the result of a seek to the start or the end.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct LastCheck {
     /// The `Net::metadata_version` that is recent enough.
@@ -108,7 +110,8 @@ impl Consumer {
             }
             for partition in first_new..current.partitions {
                 let tp = TopicPartition::new(topic.clone(), partition);
-                // Another member's partition is left to it, since a start could overwrite its first commit.
+                // Another member's partition is left to it, since a start could overwrite its first
+                // commit.
                 let is_foreign = partition < earlier_count && !self.fetcher.reads(&tp);
                 self.on_appeared(tp, is_foreign);
             }
@@ -162,7 +165,8 @@ impl Consumer {
                     from,
                     to: offset,
                 });
-                // The host looks for notices after each poll, and should report skipped records at once.
+                // The host looks for notices after each poll, and should report skipped records at
+                // once.
                 if offset > from {
                     self.deliveries.end_poll(&mut self.out);
                 }
@@ -179,7 +183,8 @@ impl Consumer {
         }
     }
 
-    /// Commits the starts of partitions that another member may get, unless the host has committed something.
+    /// Commits the starts of partitions that another member may get, unless the host has committed
+    /// something.
     pub(super) fn hand_over_starts(&mut self, partitions: &[TopicPartition]) {
         for tp in partitions
             .iter()

@@ -1,5 +1,5 @@
-//! The calls of a copier, and their results. `CopierCall` and `CopierReply` are released and can't grow, so `BatchCall`
-//! and `BatchReply` extend them.
+//! The calls of a copier, and their results. `CopierCall` and `CopierReply` are released and can't
+//! grow, so `BatchCall` and `BatchReply` extend them.
 
 use std::ops::Range;
 
@@ -15,7 +15,8 @@ use tabmq_files::copy::Committed;
 pub enum BatchCall {
     /// One of the calls that export and import need.
     Basic(CopierCall),
-    /// Fetch committed records once. If the log start offset has passed the start of the range, the fetch begins there.
+    /// Fetch committed records once. If the log start offset has passed the start of the range, the
+    /// fetch begins there.
     ReadCommitted {
         /// The topic.
         topic: TopicName,
@@ -33,14 +34,16 @@ pub enum BatchCall {
         /// Which offset.
         bound: Bound,
     },
-    /// Wait until a partition may have committed records from its offset on, but not longer than a second.
+    /// Wait until a partition may have committed records from its offset on, but not longer than a
+    /// second.
     Poll {
         /// The topic.
         topic: TopicName,
         /// The offsets, by partition.
         offsets: Vec<Offset>,
     },
-    /// Get the producer id, and fence older producers of the transactional id. This must precede the first append.
+    /// Get the producer id, and fence older producers of the transactional id. This must precede
+    /// the first append.
     Init(Writes),
     /// Commit the transaction of the appends so far, together with offsets of a group.
     Commit {
@@ -71,14 +74,17 @@ pub enum Writes {
     InTransactions(Duration),
     /// Without transactions, with epoch 0 and with each batch's base offset as its sequence number.
     ///
-    /// All clients of the transactional id get the same producer id, so to a leader they are one idempotent producer.
-    /// It accepts a batch only directly after the preceding one, whichever of them has written that. A newer epoch
-    /// would not do: a leader learns of it only from the first batch, and until then accepts those of a killed client.
+    /// All clients of the transactional id get the same producer id, so to a leader they are one
+    /// idempotent producer. It accepts a batch only directly after the preceding one, whichever of
+    /// them has written that. A newer epoch would not do: a leader learns of it only from the first
+    /// batch, and until then accepts those of a killed client.
     ///
-    /// An append is not retried, and ends at the first batch that gets another offset. Producers expire by their records'
-    /// timestamps, so a leader may not recognize a duplicate of old records. The caller must look at the log first.
+    /// An append is not retried, and ends at the first batch that gets another offset. Producers
+    /// expire by their records' timestamps, so a leader may not recognize a duplicate of old
+    /// records. The caller must look at the log first.
     AtBaseOffsets,
-    /// Without transactions, in a new epoch. After its first batch, a leader refuses those of all earlier clients.
+    /// Without transactions, in a new epoch. After its first batch, a leader refuses those of all
+    /// earlier clients.
     InOwnEpoch,
 }
 
@@ -105,7 +111,8 @@ pub enum CopierCall {
         topic: TopicName,
         /// The partition.
         partition: i32,
-        /// The first offset wanted; `None` for the log start offset. The first batch may begin below it.
+        /// The first offset wanted; `None` for the log start offset. The first batch may begin
+        /// below it.
         from: Option<Offset>,
         /// The most bytes to read, though at least one whole batch. `None` for an export's default.
         bytes_max: Option<i32>,
@@ -151,8 +158,8 @@ pub enum CopierReply {
 /// Batches as the leader stored them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReadBatches {
-    /// The batches. The last one may be incomplete; at least one is complete, unless there was none below the high
-    /// watermark.
+    /// The batches. The last one may be incomplete; at least one is complete, unless there was none
+    /// below the high watermark.
     pub bytes: Bytes,
     /// The offset at which the read began.
     pub from: Offset,

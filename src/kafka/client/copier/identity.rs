@@ -1,4 +1,5 @@
-//! The producer that a copier writes as: its id and epoch, its sequence numbers, and the end of its transactions.
+//! The producer that a copier writes as: its id and epoch, its sequence numbers, and the end of its
+//! transactions.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant};
@@ -25,7 +26,8 @@ const MARKER_PAUSE: Duration = Duration::from_millis(5);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Phase {
-    /// Without a producer id, or after a classic transaction. The coordinator gives the next epoch only after the marker.
+    /// Without a producer id, or after a classic transaction. The coordinator gives the next epoch
+    /// only after the marker.
     New,
     Ready,
     /// Adds a partition to a classic transaction.
@@ -34,8 +36,8 @@ enum Phase {
     AddingGroup,
     /// Sends `offsets` to their group's coordinator. The commit follows.
     SendingOffsets,
-    /// The coordinator answers EndTxn before it writes the marker. It answers the same request a second time only after
-    /// that, and then the next batch gets the offset after the marker.
+    /// The coordinator answers EndTxn before it writes the marker. It answers the same request a
+    /// second time only after that, and then the next batch gets the offset after the marker.
     Ending {
         commit: bool,
         is_decided: bool,
@@ -271,7 +273,8 @@ impl Identity {
         };
     }
 
-    /// Takes a response that no read or append waits for. Returns an error that another attempt would get, too.
+    /// Takes a response that no read or append waits for. Returns an error that another attempt
+    /// would get, too.
     pub fn on_response(
         &mut self,
         now: Instant,
@@ -305,7 +308,8 @@ impl Identity {
             (None, Phase::AddingGroup) => self.phase = Phase::SendingOffsets,
             (None, Phase::SendingOffsets) => self.end(true),
             (None, Phase::Ending { .. }) if self.protocol == TransactionProtocol::Classic => {
-                // A `Commit` need not wait for the marker, and so works with brokers that can't bump an epoch.
+                // A `Commit` need not wait for the marker, and so works with brokers that can't
+                // bump an epoch.
                 self.phase = if self.offsets.is_empty() {
                     Phase::New
                 } else {

@@ -5,8 +5,8 @@ use bytes::Bytes;
 use tabmq_base::types::TopicName;
 use tabmq_protocol::records::{Record, RecordHeader};
 
-/// A share consumer decodes no further batch ahead of the host while its decoded records take this much memory. A small
-/// response may hold gigabytes when it is decompressed.
+/// A share consumer decodes no further batch ahead of the host while its decoded records take this
+/// much memory. A small response may hold gigabytes when it is decompressed.
 pub const DECODED_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Records of one partition, in order.

@@ -1,7 +1,8 @@
 //! The fetched records of one partition that the host has not finished.
 //!
-//! Records are decoded when their turn comes. The host gets copies, so the part of a batch that it gives back needs no
-//! second fetch. The buffer is only a cache: whatever is dropped from its end is fetched again.
+//! Records are decoded when their turn comes. The host gets copies, so the part of a batch that it
+//! gives back needs no second fetch. The buffer is only a cache: whatever is dropped from its end
+//! is fetched again.
 
 use std::collections::VecDeque;
 
@@ -24,7 +25,8 @@ pub(super) struct BatchLimit {
     pub bytes: usize,
 }
 
-/// The records of one partition, in order: first the decoded ones, then those that are still as they were fetched.
+/// The records of one partition, in order: first the decoded ones, then those that are still as
+/// they were fetched.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Buffer {
     decoded: Decoded,
@@ -42,7 +44,8 @@ struct Decoded {
     bytes: usize,
 }
 
-/// The batches of one fetch that are not decoded yet, without markers and the batches of aborted transactions.
+/// The batches of one fetch that are not decoded yet, without markers and the batches of aborted
+/// transactions.
 #[derive(Debug, Clone)]
 pub(super) struct Fetched {
     batches: VecDeque<(BatchHeader, Bytes)>,
@@ -108,7 +111,8 @@ impl Buffer {
         self.decoded.records.is_empty() && self.fetches.is_empty()
     }
 
-    /// The number of fetches that it holds records of. A fetch that is decoded in part counts twice.
+    /// The number of fetches that it holds records of. A fetch that is decoded in part counts
+    /// twice.
     pub fn depth(&self) -> usize {
         usize::from(!self.decoded.records.is_empty()) + self.fetches.len()
     }
@@ -135,8 +139,8 @@ impl Buffer {
         }
     }
 
-    /// Decodes the next batches until their records reach the limit, unless decoded records are left. A broken batch is
-    /// dropped, with everything after it.
+    /// Decodes the next batches until their records reach the limit, unless decoded records are
+    /// left. A broken batch is dropped, with everything after it.
     pub fn decode(&mut self, limit: BatchLimit) -> Result<(), Broken> {
         while self.decoded.records.is_empty()
             && let Some(mut fetched) = self.fetches.pop_front()
@@ -195,7 +199,8 @@ impl Buffer {
         finished
     }
 
-    /// Keeps only the first decoded records, up to `bytes_max` of memory. Returns the offset of what it has dropped.
+    /// Keeps only the first decoded records, up to `bytes_max` of memory. Returns the offset of
+    /// what it has dropped.
     pub fn trim(&mut self, bytes_max: usize) -> Option<i64> {
         let kept = self.decoded.count_within(BatchLimit {
             records: usize::MAX,

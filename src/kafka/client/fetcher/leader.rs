@@ -43,7 +43,8 @@ impl Leader {
         self.fetching.is_none() && !self.session.is_empty()
     }
 
-    /// Sends the session's next request, for at most `room` bytes. The broker exceeds that only for its first batch.
+    /// Sends the session's next request, for at most `room` bytes. The broker exceeds that only for
+    /// its first batch.
     pub fn send(
         &mut self,
         now: Instant,
@@ -67,7 +68,8 @@ impl Leader {
             options.min_bytes
         };
 
-        // The broker fills a response in the order of the request. It rotates that order only within a session.
+        // The broker fills a response in the order of the request. It rotates that order only
+        // within a session.
         let mut request = self.session.request();
         if request.full && !request.changed.is_empty() {
             let first = self.sent % request.changed.len();

@@ -1,8 +1,8 @@
 //! One bound for the memory of all buffers.
 //!
-//! A fetch asks only for what has room, so partitions wait while the buffers are full. If the host is slow, that wait would
-//! be long. Then buffers are trimmed to an equal share, until half of the bound is free, so that every partition gets its turns.
-//! The dropped records are fetched again.
+//! A fetch asks only for what has room, so partitions wait while the buffers are full. If the host
+//! is slow, that wait would be long. Then buffers are trimmed to an equal share, until half of the
+//! bound is free, so that every partition gets its turns. The dropped records are fetched again.
 
 use tabmq_base::time::{Duration, Instant};
 
@@ -20,12 +20,14 @@ impl Fetcher {
         BUFFER_BYTES.max(usize::try_from(self.options.max_bytes).unwrap_or(0))
     }
 
-    /// The memory of each, if so many share half of the bound. The other half is for the next fetches.
+    /// The memory of each, if so many share half of the bound. The other half is for the next
+    /// fetches.
     pub(super) fn share(&self, count: usize) -> usize {
         self.bound() / 2 / count.max(1)
     }
 
-    /// True while partitions that have records may fetch more. What is left is for the partitions that have none.
+    /// True while partitions that have records may fetch more. What is left is for the partitions
+    /// that have none.
     pub(super) fn has_room_ahead(&self) -> bool {
         self.positions.buffered_bytes() < self.share(1)
     }
@@ -49,8 +51,8 @@ impl Fetcher {
             && self.leaders.values().any(Leader::wants_to_fetch)
     }
 
-    /// Makes room for a fetch that has waited too long. Call it only while the host asks for records: a host that is busy
-    /// would not use them.
+    /// Makes room for a fetch that has waited too long. Call it only while the host asks for
+    /// records: a host that is busy would not use them.
     pub fn make_room(&mut self, now: Instant) {
         if self
             .starved_since

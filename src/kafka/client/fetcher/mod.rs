@@ -1,8 +1,10 @@
-//! Fetches records: one request for each leader, in a fetch session (KIP-227), with all partitions whose buffer has
-//! room. It owns the position of each partition that is read, and the records that the host has not finished. The
-//! partitions take turns: the next batch comes from the one that was served longest ago.
+//! Fetches records: one request for each leader, in a fetch session (KIP-227), with all partitions
+//! whose buffer has room. It owns the position of each partition that is read, and the records that
+//! the host has not finished. The partitions take turns: the next batch comes from the one that was
+//! served longest ago.
 //!
-//! A turn visits the partitions that have changed. Only new metadata makes it pass over all of them.
+//! A turn visits the partitions that have changed. Only new metadata makes it pass over all of
+//! them.
 
 mod batch;
 mod buffer;
@@ -36,7 +38,8 @@ pub use options::{Demand, FetchOptions};
 pub use positions::Unlocated;
 pub use starts::{ChooseStart, EARLIEST, LATEST, Located};
 
-/// The most fetches of a partition that are buffered: the one that the host works on, and two ahead.
+/// The most fetches of a partition that are buffered: the one that the host works on, and two
+/// ahead.
 const DEPTH_MAX: usize = 3;
 /// A paced batch may always have so many records, since a batch costs about as much as these.
 const PACED_RECORDS_MIN: usize = 256;
@@ -57,7 +60,8 @@ pub struct Fetcher {
     leaders: SortedMap<BrokerId, Leader>,
     /// The last number used in `Position::served`.
     last_served: u64,
-    /// `Net::metadata_version` at the last `fetch`; `None` if that has to pass over all partitions anyway.
+    /// `Net::metadata_version` at the last `fetch`; `None` if that has to pass over all partitions
+    /// anyway.
     metadata: Option<u64>,
     /// Since when a partition without records waits for room.
     starved_since: Option<Instant>,
@@ -185,7 +189,8 @@ impl Fetcher {
         })
     }
 
-    /// A partition whose next records are behind an open transaction, with the offset at which that begins.
+    /// A partition whose next records are behind an open transaction, with the offset at which that
+    /// begins.
     pub fn behind_transaction(&self) -> Option<(&TopicPartition, i64)> {
         self.positions.all().iter().find_map(|(tp, position)| {
             let waits = position.is_behind_transaction
@@ -228,7 +233,8 @@ impl Fetcher {
         std::mem::take(&mut self.failures)
     }
 
-    /// Reads a newly assigned partition from its committed offset, unless the host has sought another one.
+    /// Reads a newly assigned partition from its committed offset, unless the host has sought
+    /// another one.
     pub fn start_at(&mut self, tp: &TopicPartition, committed: i64) {
         self.positions.change(tp, |position| {
             if position.unlocated == Unlocated::Assigned {
@@ -237,7 +243,8 @@ impl Fetcher {
         });
     }
 
-    /// Moves the position of a partition to an offset, `LATEST` or `EARLIEST`. False if the partition is not read.
+    /// Moves the position of a partition to an offset, `LATEST` or `EARLIEST`. False if the
+    /// partition is not read.
     pub fn seek(&mut self, now: Instant, tp: &TopicPartition, offset: i64) -> bool {
         let version = self.next_version();
         let is_read = self
@@ -275,7 +282,8 @@ impl Fetcher {
         self.last_version
     }
 
-    /// Copies a batch for the host, from the partition that is next among those that are not paused and `is_free`.
+    /// Copies a batch for the host, from the partition that is next among those that are not paused
+    /// and `is_free`.
     pub fn next_batch(
         &mut self,
         now: Instant,
@@ -317,7 +325,8 @@ impl Fetcher {
         }
     }
 
-    /// Decodes the next records of a partition. At a broken batch the partition pauses, and then fetches it again.
+    /// Decodes the next records of a partition. At a broken batch the partition pauses, and then
+    /// fetches it again.
     fn decode(&mut self, now: Instant, tp: &TopicPartition, limit: BatchLimit) {
         let version = self.next_version();
         self.positions.change(tp, |position| {
@@ -364,7 +373,8 @@ impl Fetcher {
         }
     }
 
-    /// Decides a partition's part in the next fetch. False if time or a coordinator's address can change that.
+    /// Decides a partition's part in the next fetch. False if time or a coordinator's address can
+    /// change that.
     fn plan(&mut self, now: Instant, net: &mut Net, tp: &TopicPartition) -> bool {
         let id = net.leader(&tp.topic, tp.partition.0);
         let before = self.positions.change(tp, |position| {
@@ -507,8 +517,8 @@ impl Fetcher {
         }
     }
 
-    /// When the next fetch or lookup is due. One that is due but not sent waits for the group's committed offsets or for
-    /// metadata, whose arrival starts the next turn.
+    /// When the next fetch or lookup is due. One that is due but not sent waits for the group's
+    /// committed offsets or for metadata, whose arrival starts the next turn.
     pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let trim_at = self.starved_since.map(|since| since + TRIM_AFTER);
         let due = [self.starts.due_at, trim_at]
@@ -565,7 +575,8 @@ fn take_in(
 
     let aborted = data.aborted_transactions.unwrap_or_default();
     let records = data.records.unwrap_or_default();
-    // After a reset that has kept the topic, tabmq's brokers answer a fetch below the log's start without an error.
+    // After a reset that has kept the topic, tabmq's brokers answer a fetch below the log's start
+    // without an error.
     let from = if records.is_empty() {
         from.max(data.log_start_offset)
     } else {

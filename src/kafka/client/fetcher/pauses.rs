@@ -1,5 +1,5 @@
-//! The partitions that the host has paused: whole topics, single partitions, and exceptions for partitions that were
-//! resumed while their topic is paused. They stay paused through rebalances.
+//! The partitions that the host has paused: whole topics, single partitions, and exceptions for
+//! partitions that were resumed while their topic is paused. They stay paused through rebalances.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{TopicName, TopicPartition};

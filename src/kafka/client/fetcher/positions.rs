@@ -7,7 +7,8 @@ use tabmq_protocol::ErrorCode;
 
 use super::buffer::Buffer;
 
-/// All partitions that are read. Each change goes through `change`, so that no turn has to pass over all of them.
+/// All partitions that are read. Each change goes through `change`, so that no turn has to pass
+/// over all of them.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Positions {
     all: SortedMap<TopicPartition, Position>,
@@ -155,13 +156,13 @@ pub(super) struct Position {
     pub last_error: Option<(ErrorCode, Instant)>,
     /// The leader whose fetches have the partition, or leave it out for the moment.
     pub leader: Option<BrokerId>,
-    /// True until the records that the host has given back are fetched again. That happens also during a pause, since a
-    /// fetch after its end may have to wait for one that is in flight.
+    /// True until the records that the host has given back are fetched again. That happens also
+    /// during a pause, since a fetch after its end may have to wait for one that is in flight.
     pub is_rereading: bool,
     /// True while the next records are hidden behind an open transaction.
     pub is_behind_transaction: bool,
-    /// A number that changes when the position moves other than by reading. Responses to requests with an older number
-    /// are dropped.
+    /// A number that changes when the position moves other than by reading. Responses to requests
+    /// with an older number are dropped.
     pub version: u64,
 }
 

@@ -1,4 +1,5 @@
-//! Looks up where to start in partitions without a position: at the log start offset or at the end, by ListOffsets.
+//! Looks up where to start in partitions without a position: at the log start offset or at the end,
+//! by ListOffsets.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
@@ -20,8 +21,8 @@ pub const EARLIEST: i64 = -2;
 /// The last version that this client knows.
 const LIST_OFFSETS_VERSION_MAX: i16 = 10;
 
-/// Says where to read a partition that is newly assigned, or whose offset is out of range: at an offset, `LATEST` or
-/// `EARLIEST`.
+/// Says where to read a partition that is newly assigned, or whose offset is out of range: at an
+/// offset, `LATEST` or `EARLIEST`.
 pub type ChooseStart<'a> = &'a dyn Fn(&TopicPartition, Unlocated) -> i64;
 
 /// A partition that has got an offset to read from.
@@ -42,10 +43,11 @@ pub(super) struct OffsetLookups {
     asked: SortedMap<Tag, Vec<(TopicPartition, u64)>>,
     /// When to look for positions without an offset.
     pub due_at: Option<Instant>,
-    /// The `Net::metadata_version` that the next lookup needs. An offset may be out of range because its topic was created
-    /// again, which only new metadata shows.
+    /// The `Net::metadata_version` that the next lookup needs. An offset may be out of range
+    /// because its topic was created again, which only new metadata shows.
     pub metadata_needed: u64,
-    /// `Net::metadata_version` when a lookup found no metadata of its topic yet. The next response ends the wait.
+    /// `Net::metadata_version` when a lookup found no metadata of its topic yet. The next response
+    /// ends the wait.
     lacked_topic_in: Option<u64>,
     /// The results that the consumer has not taken yet.
     pub located: Vec<Located>,

@@ -9,11 +9,12 @@
 //! | syncing | has sent SyncGroup | stable |
 //! | stable | has its partitions and sends heartbeats | waiting, when the group rebalances or the coordinator has removed the member |
 //!
-//! An eager member gives up all partitions before it joins. A cooperative member (KIP-429) keeps them. If its next assignment
-//! lacks some, it gives up those and joins once more, so that the leader can assign them to others.
+//! An eager member gives up all partitions before it joins. A cooperative member (KIP-429) keeps
+//! them. If its next assignment lacks some, it gives up those and joins once more, so that the
+//! leader can assign them to others.
 //!
-//! A static member (KIP-345) never sends LeaveGroup. The next member with its instance id gets its partitions without a
-//! rebalance, and fences it.
+//! A static member (KIP-345) never sends LeaveGroup. The next member with its instance id gets its
+//! partitions without a rebalance, and fences it.
 
 use std::collections::VecDeque;
 
@@ -74,7 +75,8 @@ pub struct Classic {
     heard_at: Option<Instant>,
     leaving: Option<Tag>,
     left: bool,
-    /// True if this static member has come back as the leader, and the group's assignment stays in force (KIP-814).
+    /// True if this static member has come back as the leader, and the group's assignment stays in
+    /// force (KIP-814).
     skips_assignment: bool,
     /// Then: the partitions of the topics that only this member is subscribed to.
     sole: Assignment,
@@ -174,12 +176,15 @@ impl Membership for Classic {
             Phase::Joining | Phase::Assigning(_) | Phase::Syncing
         );
         match error {
-            // The rebalance has overtaken a commit. JoinGroup or SyncGroup will tell whether the member is still in.
+            // The rebalance has overtaken a commit. JoinGroup or SyncGroup will tell whether the
+            // member is still in.
             ErrorCode::IllegalGeneration | ErrorCode::RebalanceInProgress
                 if joins && self.is_cooperative() => {}
-            // The member is no longer in this generation. The partitions' new members will read the records again.
+            // The member is no longer in this generation. The partitions' new members will read the
+            // records again.
             ErrorCode::IllegalGeneration | ErrorCode::UnknownMemberId => self.lost(now, error),
-            // If it joined again, the two members with this instance id would fence each other for ever.
+            // If it joined again, the two members with this instance id would fence each other for
+            // ever.
             ErrorCode::FencedInstanceId => {
                 self.lost(now, error);
                 self.refused(ClientError::protocol(error, None));
@@ -307,7 +312,8 @@ impl Classic {
         self.member.generation = None;
         self.heartbeat = None;
         self.rejoin(now);
-        // The offsets of the host's batches can't be committed any more, so there is no reason to wait for them.
+        // The offsets of the host's batches can't be committed any more, so there is no reason to
+        // wait for them.
         if let Phase::Waiting { force_at, .. } = &mut self.phase {
             *force_at = now;
         }
@@ -332,9 +338,9 @@ impl Classic {
             self.lost(turn.now, ErrorCode::IllegalGeneration);
         } else if host.overdue && self.member.generation.is_some() && (stable || self.is_waiting())
         {
-            // The host's handler takes too long, so this member leaves and others take over. As in Java's client
-            // (KIP-62), it joins again only when the handler is done: a member that joined at once would hold
-            // partitions that it does not read.
+            // The host's handler takes too long, so this member leaves and others take over. As in
+            // Java's client (KIP-62), it joins again only when the handler is done: a member that
+            // joined at once would hold partitions that it does not read.
             if self.member.instance_id.is_none() {
                 self.send_leave(turn);
             }
@@ -457,8 +463,8 @@ impl Classic {
             ErrorCode::UnknownMemberId => {
                 (self.member.id, self.member.generation) = (String::new(), None)
             }
-            // SyncGroup's answer when the next rebalance has begun. The group waits for this member, so only a repeated
-            // answer gets a pause.
+            // SyncGroup's answer when the next rebalance has begun. The group waits for this
+            // member, so only a repeated answer gets a pause.
             ErrorCode::RebalanceInProgress if !self.was_overtaken => {
                 self.was_overtaken = true;
                 self.wait_until(turn.now, turn.now);
@@ -476,7 +482,8 @@ impl Classic {
         let Some(counts) = division.counts(turn.net) else {
             return;
         };
-        // Otherwise nobody would get the partitions of another member's topic that this leader may not describe.
+        // Otherwise nobody would get the partitions of another member's topic that this leader may
+        // not describe.
         let mut refusals = division
             .topics()
             .filter_map(|topic| turn.net.topic_refusal(topic));
@@ -554,7 +561,8 @@ impl Classic {
         for topic in partitions.keys() {
             turn.net.want_topic(turn.now, topic);
         }
-        // The coordinator does not notice that a static member has come back with other topics, or that they have grown.
+        // The coordinator does not notice that a static member has come back with other topics, or
+        // that they have grown.
         if self.skips_assignment
             && (partitions.keys().any(|topic| !self.topics.contains(topic))
                 || !without(&self.sole, &partitions).is_empty())

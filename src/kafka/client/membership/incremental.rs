@@ -1,5 +1,6 @@
-//! The consumer group protocol of KIP-848 (`group.protocol=consumer`): one request, ConsumerGroupHeartbeat. The coordinator
-//! divides the partitions. A member gives up and gets single ones, and goes on reading the others.
+//! The consumer group protocol of KIP-848 (`group.protocol=consumer`): one request,
+//! ConsumerGroupHeartbeat. The coordinator divides the partitions. A member gives up and gets
+//! single ones, and goes on reading the others.
 //!
 //! | phase | means | next |
 //! |---|---|---|
@@ -10,8 +11,9 @@
 //!
 //! When the coordinator has removed the member, it loses its partitions and joins again.
 //!
-//! Members of share groups (KIP-932) work in the same way, by ShareGroupHeartbeat. Because several of them may have the same
-//! partition, the coordinator does not wait until a member has given one up.
+//! Members of share groups (KIP-932) work in the same way, by ShareGroupHeartbeat. Because several
+//! of them may have the same partition, the coordinator does not wait until a member has given one
+//! up.
 
 use std::collections::VecDeque;
 
@@ -33,14 +35,17 @@ use super::super::{ClientError, NetError, wire_topic};
 use super::{Event, HostState, Member, MemberOptions, Membership};
 
 const HEARTBEAT_VERSION_MAX: i16 = 1;
-/// The pause between the heartbeats of a member of a share group that has no partitions yet. The coordinator divides them at
-/// most once a second (KIP-1263), and its heartbeat interval of 5 s would be a long wait for the first ones.
+/// The pause between the heartbeats of a member of a share group that has no partitions yet. The
+/// coordinator divides them at most once a second (KIP-1263), and its heartbeat interval of 5 s
+/// would be a long wait for the first ones.
 const UNASSIGNED_PAUSE: Duration = Duration::from_millis(500);
 /// The member epoch with which a member leaves.
 const LEAVES: i32 = -1;
-/// The member epoch with which a static member leaves. It keeps its partitions until its session ends.
+/// The member epoch with which a static member leaves. It keeps its partitions until its session
+/// ends.
 const AWAY: i32 = -2;
-/// How long a static member waits until its predecessor has left. After a reload, that takes a moment.
+/// How long a static member waits until its predecessor has left. After a reload, that takes a
+/// moment.
 const RELEASE_WAIT: Duration = Duration::from_secs(5);
 
 /// See the file's head.
@@ -111,7 +116,8 @@ impl Membership for Incremental {
 
     fn act(&mut self, turn: &mut Turn<'_>, host: HostState) {
         if host.overdue && self.member.generation.is_some() {
-            // The host's handler takes too long (KIP-62): the member leaves, and joins again when the handler is done.
+            // The host's handler takes too long (KIP-62): the member leaves, and joins again when
+            // the handler is done.
             self.send(turn, LEAVES);
             self.lost(turn.now, ErrorCode::UnknownMemberId);
         }
@@ -141,7 +147,8 @@ impl Membership for Incremental {
             return;
         }
 
-        // The coordinator notices new partitions itself, but assigns them only in the response to a heartbeat.
+        // The coordinator notices new partitions itself, but assigns them only in the response to a
+        // heartbeat.
         let topics = self.topics.iter().filter_map(|topic| turn.net.topic(topic));
         let partitions = topics.map(|topic| topic.partitions.len()).sum();
         if std::mem::replace(&mut self.seen_partitions, partitions) < partitions {
@@ -356,7 +363,8 @@ impl Incremental {
                 body = body.with_topic_partitions(Some(topics.collect()));
             }
         }
-        // It may wait for a write. A commit behind it would be served after its timeout, and could undo a later one.
+        // It may wait for a write. A commit behind it would be served after its timeout, and could
+        // undo a later one.
         turn.ask(Lane::Join, body, HEARTBEAT_VERSION_MAX, timeout)
     }
 
@@ -387,7 +395,8 @@ impl Incremental {
         }
     }
 
-    /// Follows the latest assignment: its revocations at once, and the rest when the names of all its topics are known.
+    /// Follows the latest assignment: its revocations at once, and the rest when the names of all
+    /// its topics are known.
     fn name_assignment(&mut self, turn: &mut Turn<'_>) {
         let Some(unnamed) = &self.unnamed else { return };
         let name = |id: Uuid| {
@@ -407,7 +416,8 @@ impl Incremental {
                 turn.net.want_topic(turn.now, topic);
             }
             turn.net.refresh_soon(turn.now);
-            // A deleted topic never gets a name, and the next assignment comes only after this one's revocations.
+            // A deleted topic never gets a name, and the next assignment comes only after this
+            // one's revocations.
             if revoked.is_empty() {
                 return;
             }
@@ -415,7 +425,8 @@ impl Incremental {
         let force_at = match &self.phase {
             Phase::Revoking { force_at, .. } => *force_at,
             _ if revoked.is_empty() => {
-                // The coordinator may wait to hear that the member has given up partitions that it never came to read.
+                // The coordinator may wait to hear that the member has given up partitions that it
+                // never came to read.
                 self.tells_partitions = true;
                 return self.take_over(next);
             }
@@ -431,8 +442,8 @@ impl Incremental {
         }
     }
 
-    /// The partitions that are assigned and not revoked. If the coordinator takes a revocation back, the host has stopped
-    /// reading the partition all the same, and must get it anew.
+    /// The partitions that are assigned and not revoked. If the coordinator takes a revocation
+    /// back, the host has stopped reading the partition all the same, and must get it anew.
     fn read(&self) -> &Assignment {
         if let Phase::Revoking { kept, .. } = &self.phase {
             kept

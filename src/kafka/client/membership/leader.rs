@@ -1,4 +1,5 @@
-//! The work of a group's leader in the classic protocol: it divides the partitions of all topics among the members.
+//! The work of a group's leader in the classic protocol: it divides the partitions of all topics
+//! among the members.
 
 use bytes::Bytes;
 
@@ -19,7 +20,8 @@ type Counts = SortedMap<TopicName, i32>;
 pub(super) struct Division {
     /// Each member's topics.
     subscriptions: SortedMap<String, Vec<TopicName>>,
-    /// The data of each member's assignor, for an assignor of the host. Taken when the host is asked.
+    /// The data of each member's assignor, for an assignor of the host. Taken when the host is
+    /// asked.
     pub metadata: Vec<(String, Bytes)>,
 }
 
@@ -83,15 +85,16 @@ impl Division {
     }
 }
 
-/// The number of partitions of each topic when this member last divided them. It starts a rebalance if there are more.
+/// The number of partitions of each topic when this member last divided them. It starts a rebalance
+/// if there are more.
 #[derive(Debug, Clone, Default)]
 pub(super) struct LastCounts(Option<(Generation, Counts)>);
 
 impl LastCounts {
     /// Notes the counts of an assignment.
     pub fn set(&mut self, generation: Generation, mut counts: Counts) {
-        // If this leader has already sent an assignment for this generation and the response was lost, that assignment may
-        // be in force.
+        // If this leader has already sent an assignment for this generation and the response was
+        // lost, that assignment may be in force.
         if let Some((_, earlier)) = self
             .0
             .take_if(|(of, _)| *of == generation && !mutated(Mutation::LastAssignmentCounts))

@@ -1,5 +1,5 @@
-//! A client's membership in a group: which partitions are assigned to it, and for how long. Each group protocol is a
-//! machine of its own behind the trait `Membership`.
+//! A client's membership in a group: which partitions are assigned to it, and for how long. Each
+//! group protocol is a machine of its own behind the trait `Membership`.
 //!
 //! | protocol | machine | the client learns of its assignment by |
 //! |---|---|---|
@@ -66,10 +66,11 @@ impl Member {
 /// What a member needs to know of its host.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct HostState {
-    /// The host works on batches of revoked partitions, or their finished offsets are not committed yet. A rebalance waits for
-    /// both.
+    /// The host works on batches of revoked partitions, or their finished offsets are not committed
+    /// yet. A rebalance waits for both.
     pub unfinished: bool,
-    /// The host has had a batch for too long (KIP-62): the member is out until the host gives it back.
+    /// The host has had a batch for too long (KIP-62): the member is out until the host gives it
+    /// back.
     pub overdue: bool,
     /// The client closes: the member doesn't join again.
     pub closing: bool,
@@ -78,7 +79,8 @@ pub struct HostState {
 /// What happens to a member.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Event {
-    /// These partitions are assigned to the member, beside those that it has. What was revoked before is over.
+    /// These partitions are assigned to the member, beside those that it has. What was revoked
+    /// before is over.
     Assigned {
         /// The generation of the assignment.
         generation: Generation,
@@ -91,7 +93,8 @@ pub enum Event {
     },
     /// The member has to give up these partitions. Their finished offsets can still be committed.
     Revoked(Assignment),
-    /// The member is out of the group. Others may have its partitions already, and commits fail with this error.
+    /// The member is out of the group. Others may have its partitions already, and commits fail
+    /// with this error.
     Lost {
         /// The partitions that it had.
         partitions: Assignment,
@@ -115,8 +118,8 @@ pub enum Event {
     Refused(ClientError),
 }
 
-/// A member of a group, by one of Kafka's group protocols. It owns its requests and timers; the client gives it the
-/// responses and acts on its events after each call.
+/// A member of a group, by one of Kafka's group protocols. It owns its requests and timers; the
+/// client gives it the responses and acts on its events after each call.
 pub trait Membership: dyn_clone::DynClone {
     /// Who the member is.
     fn member(&self) -> &Member;
@@ -132,7 +135,8 @@ pub trait Membership: dyn_clone::DynClone {
     fn on_response(&mut self, turn: &mut Turn<'_>, tag: Tag, result: Result<Response, NetError>);
     /// Takes the coordinator's error to a commit of this member.
     fn on_error(&mut self, now: Instant, error: ErrorCode);
-    /// Takes the answer to `Event::Assign`: each member's assignment, encoded as the assignor's members read it.
+    /// Takes the answer to `Event::Assign`: each member's assignment, encoded as the assignor's
+    /// members read it.
     fn assign(
         &mut self,
         turn: &mut Turn<'_>,

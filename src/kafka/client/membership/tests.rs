@@ -1,4 +1,5 @@
-//! A member of a group, alone: there is no consumer and no broker, and each test answers its requests.
+//! A member of a group, alone: there is no consumer and no broker, and each test answers its
+//! requests.
 
 use tabmq_base::types::BrokerId;
 use tabmq_protocol::consumer_protocol::{
@@ -95,7 +96,8 @@ impl Alone {
         )
     }
 
-    /// The request that was sent since the last call, if there was one. Metadata is asked for at any time.
+    /// The request that was sent since the last call, if there was one. Metadata is asked for at
+    /// any time.
     fn asked(&mut self) -> Option<(Tag, Request)> {
         let unsent = self.net.take_unsent().into_iter();
         let mut asked: Vec<(Tag, Request)> = unsent

@@ -1,5 +1,6 @@
-//! The pauses between the attempts of something that keeps failing (KIP-144, KIP-580). Each pause is a share of all
-//! pauses before it. So pauses grow exponentially, and a recovery is noticed late by at most that share of the outage.
+//! The pauses between the attempts of something that keeps failing (KIP-144, KIP-580). Each pause
+//! is a share of all pauses before it. So pauses grow exponentially, and a recovery is noticed late
+//! by at most that share of the outage.
 
 use tabmq_base::rng::Rng;
 use tabmq_base::time::{Duration, Instant};
@@ -31,7 +32,8 @@ impl Pace {
         max: Duration::from_secs(1),
         gap: Duration::from_secs(2),
     };
-    /// For the search for leaders and coordinators. An election takes a second or two, and each pause adds to the failover.
+    /// For the search for leaders and coordinators. An election takes a second or two, and each
+    /// pause adds to the failover.
     pub const LOOKUP: Self = Self {
         divisor: 25,
         max: Duration::from_millis(500),
@@ -48,8 +50,9 @@ pub struct Backoff {
 }
 
 impl Backoff {
-    /// Notes a failure, and returns the end of its pause. The first failure has none, and failures during a pause do not
-    /// count. Clients with different values of `salt` get pauses that differ by up to 20 % each way.
+    /// Notes a failure, and returns the end of its pause. The first failure has none, and failures
+    /// during a pause do not count. Clients with different values of `salt` get pauses that differ
+    /// by up to 20 % each way.
     pub fn failed(&mut self, now: Instant, pace: Pace, salt: u64) -> Instant {
         // All connections to a broker may fail in the same instant.
         if now < self.until || (now == self.until && self.waited == Some(Duration::ZERO)) {

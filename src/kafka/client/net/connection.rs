@@ -1,7 +1,9 @@
-//! One connection to a broker. It is ready when the broker has sent its API versions. Until then requests wait, and later
-//! while the broker throttles the client (KIP-219) or keeps refusing requests of the same API (KIP-580).
+//! One connection to a broker. It is ready when the broker has sent its API versions. Until then
+//! requests wait, and later while the broker throttles the client (KIP-219) or keeps refusing
+//! requests of the same API (KIP-580).
 //!
-//! A request that was sent times out after a time of silence. So a large response may take as long as its bytes keep coming.
+//! A request that was sent times out after a time of silence. So a large response may take as long
+//! as its bytes keep coming.
 
 use std::collections::VecDeque;
 
@@ -105,7 +107,8 @@ impl Connection {
         due
     }
 
-    /// The API of the request that times out first, and when. A broker does not read while it throttles.
+    /// The API of the request that times out first, and when. A broker does not read while it
+    /// throttles.
     pub fn first_timeout(&self, timeouts: &Timeouts) -> Option<(Instant, ApiKey)> {
         let silent_since = self.heard_at.max(self.throttled_until);
         if self.versions.is_none() {

@@ -3,7 +3,8 @@
 use tabmq_base::sorted::SortedMap;
 use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
-/// True if a lookup or a heartbeat is repeated after this error. UNKNOWN_SERVER_ERROR does not say that it will last.
+/// True if a lookup or a heartbeat is repeated after this error. UNKNOWN_SERVER_ERROR does not say
+/// that it will last.
 pub(crate) fn may_pass(error: ErrorCode) -> bool {
     error.is_retriable() || error == ErrorCode::UnknownServerError
 }
@@ -13,9 +14,11 @@ pub(crate) fn may_pass(error: ErrorCode) -> bool {
 pub(super) struct Errors {
     /// Why the last request of an API could not be sent in any version.
     pub unsupported: SortedMap<ApiKey, String>,
-    /// The last retriable error of a request that prepares a client's work, until a request of that API succeeds.
+    /// The last retriable error of a request that prepares a client's work, until a request of that
+    /// API succeeds.
     pub retried: Option<(ApiKey, ErrorCode)>,
-    /// The lookups and heartbeats whose last answer was UNKNOWN_SERVER_ERROR, and whether that has been reported.
+    /// The lookups and heartbeats whose last answer was UNKNOWN_SERVER_ERROR, and whether that has
+    /// been reported.
     pub unexplained: SortedMap<ApiKey, bool>,
 }
 

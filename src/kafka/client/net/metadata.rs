@@ -1,7 +1,7 @@
 //! What a client knows of the cluster's brokers and topics, and when it asks again.
 //!
-//! The first request for a topic that the client needs and doesn't know leaves at once, unless something is failing. All other
-//! requests repeat a question, so they back off.
+//! The first request for a topic that the client needs and doesn't know leaves at once, unless
+//! something is failing. All other requests repeat a question, so they back off.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -13,7 +13,8 @@ use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::{Address, Backoff, Net, Pace, RETRY};
 
-/// `metadata.max.age.ms`: the age at which metadata is refreshed, to find new partitions and brokers.
+/// `metadata.max.age.ms`: the age at which metadata is refreshed, to find new partitions and
+/// brokers.
 const METADATA_AGE_MAX: Duration = Duration::from_secs(10);
 /// The pause before metadata is requested again because something was missing in it.
 const INCOMPLETE_RETRY: Duration = Duration::from_millis(500);
@@ -57,7 +58,8 @@ pub(super) struct FirstRequests {
     has_new_topic: bool,
     /// True if the last request was such a first one.
     last_was_first: bool,
-    /// True after a lost connection, a failed request, or a response without a needed topic or leader.
+    /// True after a lost connection, a failed request, or a response without a needed topic or
+    /// leader.
     is_failing: bool,
 }
 
@@ -101,7 +103,8 @@ impl Net {
         at.filter(|_| self.refreshing.is_none())
     }
 
-    /// Notes that a call waits for a topic that does not exist. The next request for metadata may create it.
+    /// Notes that a call waits for a topic that does not exist. The next request for metadata may
+    /// create it.
     pub fn is_missing(&mut self, topic: &TopicName) {
         if !self.missing.contains(topic) {
             self.missing.insert(topic.clone());
@@ -136,7 +139,8 @@ impl Net {
         self.newest_epochs.retain(|tp, _| tp.topic != *topic);
     }
 
-    /// Forgets that the brokers have refused a topic, so that they are asked again: an ACL may have changed.
+    /// Forgets that the brokers have refused a topic, so that they are asked again: an ACL may have
+    /// changed.
     pub(crate) fn forget_refusal(&mut self, topic: &TopicName) {
         if self
             .topics
@@ -197,7 +201,8 @@ impl Net {
         (self.refreshing, self.refresh_at) = (None, Some(now));
     }
 
-    /// Requests metadata without a pause, because the cluster has changed. A request in flight is answered first.
+    /// Requests metadata without a pause, because the cluster has changed. A request in flight is
+    /// answered first.
     pub(crate) fn refresh_after_change(&mut self, now: Instant) {
         if !self.closed {
             self.refresh_at = Some(now);
@@ -212,8 +217,8 @@ impl Net {
         }
     }
 
-    /// Grows with each metadata response. While it stays the same, no topic appears, and no topic changes its error or
-    /// its number of partitions.
+    /// Grows with each metadata response. While it stays the same, no topic appears, and no topic
+    /// changes its error or its number of partitions.
     pub fn metadata_version(&self) -> u64 {
         self.metadata_version
     }
@@ -229,8 +234,8 @@ impl Net {
         self.brokers.contains_key(&leader).then_some(leader)
     }
 
-    /// The partition's leader epoch; -1 if it is unknown. Requests carry it, so that a deposed leader, which may lack
-    /// records that were already read, refuses them (KIP-320).
+    /// The partition's leader epoch; -1 if it is unknown. Requests carry it, so that a deposed
+    /// leader, which may lack records that were already read, refuses them (KIP-320).
     pub fn leader_epoch(&self, topic: &TopicName, partition: i32) -> i32 {
         let meta = self
             .topics
@@ -240,8 +245,9 @@ impl Net {
         meta.and_then(|meta| meta.leader_epoch).unwrap_or(-1)
     }
 
-    /// Notes that records up to leader epoch `epoch` were read. Older leaders may lack these records (KIP-320), so the
-    /// partition has no leader until the metadata names one that is at least as new.
+    /// Notes that records up to leader epoch `epoch` were read. Older leaders may lack these
+    /// records (KIP-320), so the partition has no leader until the metadata names one that is at
+    /// least as new.
     pub fn leader_epoch_is(&mut self, now: Instant, tp: &TopicPartition, epoch: i32) {
         let (_, newest) = self.newest_epochs.entry(tp.clone()).or_default();
         *newest = epoch.max(*newest);
@@ -312,7 +318,8 @@ impl Net {
                 };
                 (partition.partition_index, meta)
             });
-            // A broker that lags behind may name an earlier leader. The one with the higher epoch is kept (KIP-320).
+            // A broker that lags behind may name an earlier leader. The one with the higher epoch
+            // is kept (KIP-320).
             let known = self
                 .topics
                 .get(&name)
@@ -363,7 +370,8 @@ impl Net {
         }
     }
 
-    /// True if a broker, a leader or a topic that a call needs is unavailable. A deleted topic that no call needs doesn't count.
+    /// True if a broker, a leader or a topic that a call needs is unavailable. A deleted topic that
+    /// no call needs doesn't count.
     fn lacks_something(&self, now: Instant) -> bool {
         let is_unavailable = |name: &TopicName| {
             self.topics
@@ -381,7 +389,8 @@ impl Net {
             || !self.unreachable_brokers(now).is_empty()
     }
 
-    /// Removes the leaders that are older than one seen before. Without a topic id, a lower epoch may be that of a new topic.
+    /// Removes the leaders that are older than one seen before. Without a topic id, a lower epoch
+    /// may be that of a new topic.
     fn drop_old_leaders(&mut self, name: &TopicName, topic: &mut TopicMeta) {
         for (partition, meta) in &mut topic.partitions {
             let Some(epoch) = meta.leader_epoch.filter(|_| !topic.id.is_nil()) else {
@@ -403,7 +412,8 @@ impl Net {
         }
     }
 
-    /// Requests metadata if that is due. Clients call it at the end of a turn, for what the turn has needed.
+    /// Requests metadata if that is due. Clients call it at the end of a turn, for what the turn
+    /// has needed.
     pub(crate) fn refresh_if_due(&mut self, now: Instant) {
         if self.next_refresh().is_none_or(|at| at > now) {
             return;
@@ -416,8 +426,8 @@ impl Net {
             self.asking.failed(now, Pace::LOOKUP, self.salt);
         }
 
-        // A request that may create topics names only the missing ones, or it would bring back deleted topics. The
-        // next repeated one names all topics.
+        // A request that may create topics names only the missing ones, or it would bring back
+        // deleted topics. The next repeated one names all topics.
         let creates =
             self.allow_create && !self.missing.is_empty() && (is_first || !self.asked_in_part);
         let asked = if creates { &self.missing } else { &self.wanted };
@@ -446,7 +456,8 @@ mod tests {
         MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
     };
 
-    /// True if partition 0 has a leader after metadata with this topic id and leader epoch. `None` leaves the partition out.
+    /// True if partition 0 has a leader after metadata with this topic id and leader epoch. `None`
+    /// leaves the partition out.
     fn is_led(net: &mut Net, id: u128, epoch: Option<i32>) -> bool {
         let partition =
             epoch.map(|epoch| MetadataResponsePartition::default().with_leader_epoch(epoch));

@@ -1,8 +1,9 @@
-//! The connections and the cluster metadata of one client. It finds all brokers from any one, negotiates API versions,
-//! matches responses to requests, and times requests out. Every request ends with a response or a `NetError`.
+//! The connections and the cluster metadata of one client. It finds all brokers from any one,
+//! negotiates API versions, matches responses to requests, and times requests out. Every request
+//! ends with a response or a `NetError`.
 //!
-//! After an address has failed, the next connection to it waits (`backoff`). Requests in that time fail at once, so that
-//! their senders are free to turn to another broker.
+//! After an address has failed, the next connection to it waits (`backoff`). Requests in that time
+//! fail at once, so that their senders are free to turn to another broker.
 
 mod backoff;
 mod connection;
@@ -35,7 +36,8 @@ pub(crate) use errors::may_pass;
 pub use metadata::{PartitionMeta, TopicMeta};
 pub use versions::{TransactionProtocol, lack};
 
-/// For this long after the pause of a failed address, requests that any broker can serve go to others.
+/// For this long after the pause of a failed address, requests that any broker can serve go to
+/// others.
 const UNREACHABLE_PAUSE: Duration = Duration::from_millis(500);
 /// With a longer round trip, requests that any broker can serve prefer a connection that is ready.
 const SLOW_LINK: Duration = Duration::from_millis(500);
@@ -47,16 +49,16 @@ type Address = (String, u16);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ConnId(pub u64);
 
-/// The purpose of a connection. A broker answers the requests of a connection in order, so requests that may take long
-/// have their own connection.
+/// The purpose of a connection. A broker answers the requests of a connection in order, so requests
+/// that may take long have their own connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Lane {
     /// Metadata and calls of an admin client.
     Meta,
     /// Produce, which may wait for replicas.
     Produce,
-    /// Fetch and ShareFetch, which may wait for records. ShareAcknowledge, too: a broker ends a share session with its
-    /// connection.
+    /// Fetch and ShareFetch, which may wait for records. ShareAcknowledge, too: a broker ends a
+    /// share session with its connection.
     Fetch,
     /// JoinGroup and SyncGroup, which may wait for a whole rebalance, and ConsumerGroupHeartbeat.
     Join,
@@ -84,7 +86,8 @@ impl PartialOrd for Tag {
     }
 }
 
-/// Why a request has no response. Except for `Unreachable`, the request may still have taken effect.
+/// Why a request has no response. Except for `Unreachable`, the request may still have taken
+/// effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NetError {
     /// There was no connection, and the request was not sent.
@@ -93,7 +96,8 @@ pub enum NetError {
     Disconnected,
     /// The request timed out.
     TimedOut,
-    /// The broker and this client have no common version of the API, or none with all fields of the request.
+    /// The broker and this client have no common version of the API, or none with all fields of the
+    /// request.
     Unsupported(ApiKey),
     /// The response could not be decoded.
     Undecodable,
@@ -146,16 +150,18 @@ pub struct Net {
     brokers: SortedMap<BrokerId, Address>,
     controller: Option<BrokerId>,
     topics: SortedMap<TopicName, TopicMeta>,
-    /// The newest leader epoch seen of each partition, with its topic's id (nil until that is known). It is not a part of
-    /// `topics`, because a broker that lags behind may leave the topic or the partition out.
+    /// The newest leader epoch seen of each partition, with its topic's id (nil until that is
+    /// known). It is not a part of `topics`, because a broker that lags behind may leave the topic
+    /// or the partition out.
     newest_epochs: SortedMap<TopicPartition, (Uuid, i32)>,
     metadata_version: u64,
     wanted: SortedSet<TopicName>,
     allow_create: bool,
     /// True if the last request for metadata named only some of the wanted topics.
     asked_in_part: bool,
-    /// Topics that a call needs and the metadata lacks. A request for metadata creates topics only if this is not
-    /// empty. Otherwise a client that is merely open would bring deleted topics back.
+    /// Topics that a call needs and the metadata lacks. A request for metadata creates topics only
+    /// if this is not empty. Otherwise a client that is merely open would bring deleted topics
+    /// back.
     missing: SortedSet<TopicName>,
     refresh_at: Option<Instant>,
     refreshing: Option<Tag>,
@@ -183,8 +189,8 @@ impl Net {
         Self::with_wire(client_id, bootstrap, request_timeout, Wire::ALL)
     }
 
-    /// Like `new`. A request of an API that `wire` lacks fails with `NetError::Unsupported`. The network itself needs
-    /// ApiVersions and Metadata.
+    /// Like `new`. A request of an API that `wire` lacks fails with `NetError::Unsupported`. The
+    /// network itself needs ApiVersions and Metadata.
     pub fn with_wire(
         client_id: String,
         bootstrap: Vec<Address>,
@@ -234,7 +240,8 @@ impl Net {
             .any(|connection| connection.versions.is_some())
     }
 
-    /// The brokers to which a connection has just failed. The metadata may name them as leaders for some more seconds.
+    /// The brokers to which a connection has just failed. The metadata may name them as leaders for
+    /// some more seconds.
     pub(crate) fn unreachable_brokers(&self, now: Instant) -> Vec<BrokerId> {
         let is_lost = |address| {
             self.lost
@@ -272,12 +279,14 @@ impl Net {
             .unwrap_or_else(|| lack(api))
     }
 
-    /// The error that the client still retries, of a request other than Produce, Fetch and Metadata.
+    /// The error that the client still retries, of a request other than Produce, Fetch and
+    /// Metadata.
     pub(crate) fn last_error(&self) -> Option<ErrorCode> {
         self.errors.retried.map(|(_, error)| error)
     }
 
-    /// A request that is repeated after UNKNOWN_SERVER_ERROR. Each series of such answers is returned once.
+    /// A request that is repeated after UNKNOWN_SERVER_ERROR. Each series of such answers is
+    /// returned once.
     pub(crate) fn take_unexplained(&mut self) -> Option<ApiKey> {
         let mut all = self.errors.unexplained.iter_mut();
         all.find_map(|(api, is_reported)| (!std::mem::replace(is_reported, true)).then_some(*api))
@@ -296,7 +305,8 @@ impl Net {
         })
     }
 
-    /// Asks a broker for the cluster's features again. A broker that has just started may not have known them.
+    /// Asks a broker for the cluster's features again. A broker that has just started may not have
+    /// known them.
     pub fn refresh_features(&mut self, now: Instant, from: BrokerId) {
         self.send(
             now,
@@ -322,7 +332,8 @@ impl Net {
         self.send_to_address(now, address, lane, body, version_max, timeout)
     }
 
-    /// Sends a request to any broker, in rotation. Brokers whose connection was just lost come last.
+    /// Sends a request to any broker, in rotation. Brokers whose connection was just lost come
+    /// last.
     pub fn send_to_any(
         &mut self,
         now: Instant,
@@ -416,7 +427,8 @@ impl Net {
         Some(conn)
     }
 
-    /// Handles an input that concerns the network. A call is returned, because other parts of the client handle it.
+    /// Handles an input that concerns the network. A call is returned, because other parts of the
+    /// client handle it.
     pub fn take<C>(&mut self, now: Instant, input: ClientInput<C>) -> Option<(CallId, C)> {
         match input {
             ClientInput::Call(id, call) => return Some((id, call)),
@@ -513,7 +525,8 @@ impl Net {
     fn response(&mut self, now: Instant, conn: ConnId, frame: Bytes) -> Option<()> {
         let connection = self.connections.get_mut(&conn)?;
         let flight = connection.in_flight.front()?.clone();
-        // A broker before Kafka 2.4 says in version 0 that it lacks this version. The error follows the correlation id.
+        // A broker before Kafka 2.4 says in version 0 that it lacks this version. The error follows
+        // the correlation id.
         let refused = ErrorCode::UnsupportedVersion.code().to_be_bytes();
         if flight.tag.is_none() && flight.version > 0 && frame.get(4..6) == Some(&refused[..]) {
             connection.in_flight.pop_front();

@@ -1,5 +1,6 @@
-//! How long a request may take. A part of a client may give a request less than `request.timeout.ms`, to get past a
-//! broker that hangs. On a slow link or with a slow broker such a request gets more, up to `request.timeout.ms`.
+//! How long a request may take. A part of a client may give a request less than
+//! `request.timeout.ms`, to get past a broker that hangs. On a slow link or with a slow broker such
+//! a request gets more, up to `request.timeout.ms`.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Duration;

@@ -13,11 +13,12 @@ const GROUP: i8 = 32;
 /// How a producer's transactions work. A broker tells the two apart by the version of each request.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum TransactionProtocol {
-    /// KIP-98: the producer adds each partition and group to the transaction before it writes there. Transactions share
-    /// an epoch. Every broker serves this.
+    /// KIP-98: the producer adds each partition and group to the transaction before it writes
+    /// there. Transactions share an epoch. Every broker serves this.
     #[default]
     Classic,
-    /// KIP-890, if `transaction.version` is 2 or more: brokers add them, and each transaction has its own epoch.
+    /// KIP-890, if `transaction.version` is 2 or more: brokers add them, and each transaction has
+    /// its own epoch.
     V2,
 }
 
@@ -79,8 +80,8 @@ impl From<&ApiVersionsResponse> for Versions {
 }
 
 impl Versions {
-    /// The version in which to send a request. If the broker has none that says all that the request says, the error tells
-    /// what is missing.
+    /// The version in which to send a request. If the broker has none that says all that the
+    /// request says, the error tells what is missing.
     pub fn choose(&self, body: &Request, version_max: i16) -> Result<i16, String> {
         let api = body.key();
         let (min, max) = supported_versions(api);
@@ -106,7 +107,8 @@ impl Versions {
             );
             return Err(lack_with(api, &versions));
         };
-        // The API of configs has no version for those of groups. They came with this version of another API.
+        // The API of configs has no version for those of groups. They came with this version of
+        // another API.
         match names_group_config(body)
             && self.newest(ApiKey::ConsumerGroupHeartbeat, i16::MAX) < Some(1)
         {
@@ -132,7 +134,8 @@ pub(super) fn api_versions() -> Request {
 
 /// An older version than this would drop a part of the request, or mean something else.
 fn version_min(body: &Request, version_max: i16) -> i16 {
-    // Without the rest of the classic protocol, an older version would begin a transaction that nobody can end.
+    // Without the rest of the classic protocol, an older version would begin a transaction that
+    // nobody can end.
     let in_transaction = || match TransactionProtocol::V2.version_max(body.key()) {
         v2 if version_max >= v2 => v2,
         _ => 0,

@@ -159,7 +159,8 @@ impl Producer {
                 }
                 Some(error) => {
                     self.refused(&place, error, answer);
-                    // Only a refusal of the content proves that the broker has not used the sequence number.
+                    // Only a refusal of the content proves that the broker has not used the
+                    // sequence number.
                     self.reset |= self.options.idempotent && !is_about_content(error);
                 }
             }
@@ -196,9 +197,9 @@ impl Producer {
             Attempt::Unknown => front.unknown = true,
             Attempt::Failed(error) => {
                 front.last_error = Some(error);
-                // After these errors the batch may still be in a log. A leader that was replaced while the batch waited
-                // for its replicas only says that it no longer leads; a leader whose storage failed may have replicated
-                // the batch before.
+                // After these errors the batch may still be in a log. A leader that was replaced
+                // while the batch waited for its replicas only says that it no longer leads; a
+                // leader whose storage failed may have replicated the batch before.
                 front.unknown |= [
                     ErrorCode::RequestTimedOut,
                     ErrorCode::NotEnoughReplicasAfterAppend,
@@ -252,7 +253,8 @@ impl Producer {
                     log_append_time: appended.log_append_time,
                     log_start_offset: appended.log_start_offset,
                 };
-                // A call with several batches in a partition gets the offset of its first record there.
+                // A call with several batches in a partition gets the offset of its first record
+                // there.
                 call.results.entry(place.clone()).or_insert(result);
             }
             self.finish_if_done(part.call);
@@ -325,7 +327,8 @@ impl Producer {
         }
     }
 
-    /// Fails the batches of topics that the metadata refuses. They would wait for a leader until their deadline.
+    /// Fails the batches of topics that the metadata refuses. They would wait for a leader until
+    /// their deadline.
     pub(super) fn fail_refused_topics(&mut self) {
         let refusal = |place: &Place| Some((place.clone(), self.net.topic_refusal(&place.0)?));
         for (place, error) in Vec::from_iter(self.queues.keys().filter_map(refusal)) {

@@ -1,4 +1,5 @@
-//! A batch that knows which call each of its records belongs to, so that the calls in it can end independently.
+//! A batch that knows which call each of its records belongs to, so that the calls in it can end
+//! independently.
 
 use std::ops::Range;
 
@@ -44,7 +45,8 @@ pub(super) struct Part {
     /// Their positions in the batch.
     pub records: Range<usize>,
     pub bytes: usize,
-    /// True if the call no longer waits for these records. They are left out when the batch is rebuilt.
+    /// True if the call no longer waits for these records. They are left out when the batch is
+    /// rebuilt.
     pub is_abandoned: bool,
 }
 
@@ -76,7 +78,8 @@ pub(super) struct Batch {
     /// True if brokers no longer accept its sequence number.
     pub refused: bool,
     pub last_error: Option<ErrorCode>,
-    /// The broker's words for its last KAFKA_STORAGE_ERROR: the code does not say what is full or broken.
+    /// The broker's words for its last KAFKA_STORAGE_ERROR: the code does not say what is full or
+    /// broken.
     pub storage_fault: Option<String>,
 }
 
@@ -165,7 +168,8 @@ impl Batch {
         bytes
     }
 
-    /// The records that calls still wait for. `None` if the batch has more records than a reader accepts.
+    /// The records that calls still wait for. `None` if the batch has more records than a reader
+    /// accepts.
     pub fn entries(&self, partition: i32) -> Option<Vec<Entry>> {
         let records = decode_records(&self.builder.build_uncompressed()).ok()?;
         let parts = self

@@ -1,4 +1,5 @@
-//! What a producer offers to a host that pools producers, and keeps calls outside while the buffer is full.
+//! What a producer offers to a host that pools producers, and keeps calls outside while the buffer
+//! is full.
 
 use tabmq_base::time::Duration;
 
@@ -18,7 +19,8 @@ pub enum RecordOutcome {
 
 /// The calls of such a host. Each takes effect in the next turn.
 pub trait SendControl {
-    /// Follows the `take` of a send that the program has made `waited` ago. If it fails, `take_outcomes` will have it.
+    /// Follows the `take` of a send that the program has made `waited` ago. If it fails,
+    /// `take_outcomes` will have it.
     fn track(&mut self, call: CallId, waited: Duration);
 
     /// Fails a send. Its records are not sent, unless they have been sent before.
@@ -27,7 +29,8 @@ pub trait SendControl {
     /// While calls wait outside for room in the buffer, no batch lingers.
     fn set_backlog(&mut self, has_backlog: bool);
 
-    /// The outcomes of the records of the tracked sends that have failed, in the order of the replies.
+    /// The outcomes of the records of the tracked sends that have failed, in the order of the
+    /// replies.
     fn take_outcomes(&mut self) -> Vec<(CallId, Vec<RecordOutcome>)>;
 }
 
@@ -64,8 +67,8 @@ impl SendControl for Producer {
 }
 
 impl Producer {
-    /// Prepares this producer for one more independent user. An idle producer forgets its metadata, so that the new user
-    /// sees the topics as they are now.
+    /// Prepares this producer for one more independent user. An idle producer forgets its metadata,
+    /// so that the new user sees the topics as they are now.
     pub fn add_user(&mut self) {
         if self.sends.is_empty() && self.counts.is_empty() {
             self.net.forget_cluster();

@@ -1,4 +1,5 @@
-//! The producer id and epoch, with which brokers recognize duplicates (KIP-98), and how a producer gets new ones.
+//! The producer id and epoch, with which brokers recognize duplicates (KIP-98), and how a producer
+//! gets new ones.
 
 use tabmq_base::coded;
 use tabmq_base::time::{Duration, Instant};
@@ -12,7 +13,8 @@ use super::super::{ClientError, FailureKind, NetError};
 use super::batch::Batch;
 use super::{Place, Producer};
 
-/// Brokers deny a producer id in the name of the cluster, although a permission on any topic is enough (KIP-679).
+/// Brokers deny a producer id in the name of the cluster, although a permission on any topic is
+/// enough (KIP-679).
 const NEEDS_WRITE: &str = "An idempotent producer needs Write on a topic, or IdempotentWrite on the cluster before Kafka 2.8.";
 
 impl Producer {
@@ -28,7 +30,8 @@ impl Producer {
                 .any(|batch| batch.acks == -1)
     }
 
-    /// Requests a new producer id. Batches that may be in a log keep the old one, so no partition waits for another.
+    /// Requests a new producer id. Batches that may be in a log keep the old one, so no partition
+    /// waits for another.
     pub(super) fn renew_identity(&mut self, now: Instant) {
         if !self.needs_identity() || self.init.is_some() || self.init_at > now {
             return;
@@ -85,8 +88,9 @@ impl Producer {
             .is_some_and(|(id, epoch, _)| self.identity == Some((id, epoch)))
     }
 
-    /// Gives the sequence number of a batch that has left its queue unacknowledged to the next one. If the records may be
-    /// in the log, only pieces of the same batch can have it, and other records need a new producer id.
+    /// Gives the sequence number of a batch that has left its queue unacknowledged to the next one.
+    /// If the records may be in the log, only pieces of the same batch can have it, and other
+    /// records need a new producer id.
     pub(super) fn reuse_sequence(&mut self, place: &Place, batch: &Batch) {
         let has_current_id = self.has_current_id(batch);
         let Some(queue) = self.queues.get_mut(place) else {
@@ -104,7 +108,8 @@ impl Producer {
         self.reset |= is_numbered && batch.may_be_stored() && !has_pieces;
     }
 
-    /// Starts sequence numbers at 0 for a new producer id. A batch that may already be in a log must not be sent under it.
+    /// Starts sequence numbers at 0 for a new producer id. A batch that may already be in a log
+    /// must not be sent under it.
     fn restart_sequence(&mut self, place: &Place) {
         let Some(queue) = self.queues.get_mut(place) else {
             return;

@@ -1,12 +1,14 @@
-//! The producer. It puts records into batches and sends them to the partitions' leaders. A `send` gets its result when
-//! all its records are acknowledged.
+//! The producer. It puts records into batches and sends them to the partitions' leaders. A `send`
+//! gets its result when all its records are acknowledged.
 //!
-//! Each partition has one batch in flight; records that arrive meanwhile go into the next batch. So records stay in
-//! order without renumbering, and a busy partition gets larger batches. An idempotent producer (KIP-98) keeps a batch's
-//! sequence number through every retry and leader change, so a retry makes no duplicate.
+//! Each partition has one batch in flight; records that arrive meanwhile go into the next batch. So
+//! records stay in order without renumbering, and a busy partition gets larger batches. An
+//! idempotent producer (KIP-98) keeps a batch's sequence number through every retry and leader
+//! change, so a retry makes no duplicate.
 //!
-//! A call passes through `placing` (into batches), `sending` (into requests) and `answers`. `identity` has the producer id.
-//! Calls share batches but not their fate: see `expiry`, `splitting` and `rerouting`.
+//! A call passes through `placing` (into batches), `sending` (into requests) and `answers`.
+//! `identity` has the producer id. Calls share batches but not their fate: see `expiry`,
+//! `splitting` and `rerouting`.
 
 mod answers;
 mod batch;
@@ -63,11 +65,13 @@ pub struct ProducerOptions {
     pub delivery_timeout: Duration,
     /// Makes the producer transactional: it sends only between `Begin` and `End`, with acks=all.
     pub transactional: Option<TransactionalOptions>,
-    /// Sending to an unknown topic may create it. Otherwise the call fails after `UNKNOWN_TOPIC_WAIT`.
+    /// Sending to an unknown topic may create it. Otherwise the call fails after
+    /// `UNKNOWN_TOPIC_WAIT`.
     pub create_topics: bool,
 }
 
-/// How long a topic may be unknown before a call to it fails: it may have been created a moment ago.
+/// How long a topic may be unknown before a call to it fails: it may have been created a moment
+/// ago.
 const UNKNOWN_TOPIC_WAIT: Duration = Duration::from_secs(5);
 
 /// One record to produce.
@@ -92,7 +96,8 @@ pub enum ProducerCall {
     Send {
         /// The records of each topic, in order.
         topics: Vec<(TopicName, Vec<ProducerRecord>)>,
-        /// How many acknowledgements the call waits for: -1 (all in-sync replicas), 1 (the leader) or 0.
+        /// How many acknowledgements the call waits for: -1 (all in-sync replicas), 1 (the leader)
+        /// or 0.
         acks: i16,
         /// The codec of its batches.
         compression: Compression,
@@ -107,8 +112,8 @@ pub enum ProducerCall {
     SendOffsets {
         /// The group.
         group: String,
-        /// The id and generation of the member that has read the records. The group refuses the offsets if that member
-        /// has lost its partitions since (KIP-447).
+        /// The id and generation of the member that has read the records. The group refuses the
+        /// offsets if that member has lost its partitions since (KIP-447).
         member: Option<(String, i32)>,
         /// The group's offsets.
         offsets: GroupOffsets,
@@ -129,7 +134,8 @@ pub struct SendResult {
     pub topic: TopicName,
     /// The partition.
     pub partition: i32,
-    /// The offset of the call's first record; `None` with acks=0, or for a duplicate whose offset the broker has forgotten.
+    /// The offset of the call's first record; `None` with acks=0, or for a duplicate whose offset
+    /// the broker has forgotten.
     pub base_offset: Option<i64>,
     /// The broker's timestamp, if the topic has `message.timestamp.type=LogAppendTime`.
     pub log_append_time: Option<i64>,
@@ -220,8 +226,9 @@ impl Queue {
 
 type Place = (TopicName, i32);
 
-/// The first calls in `Producer::waiting`. Their records can't be placed until there is other metadata or room in the
-/// buffer. Until then no turn looks at them, so that a call costs the same however many wait.
+/// The first calls in `Producer::waiting`. Their records can't be placed until there is other
+/// metadata or room in the buffer. Until then no turn looks at them, so that a call costs the same
+/// however many wait.
 #[derive(Debug, Clone, Default)]
 struct Tried {
     count: usize,
@@ -258,7 +265,8 @@ pub struct Producer {
     routed_metadata: u64,
     /// `Net::unreachable_brokers` at that time.
     unreachable: Vec<BrokerId>,
-    /// The topics that were created again, and whose batches are still those for the old partitions.
+    /// The topics that were created again, and whose batches are still those for the old
+    /// partitions.
     recreated: SortedSet<TopicName>,
     /// The serial of the last record that was placed.
     serial: u64,
@@ -347,8 +355,9 @@ impl Producer {
         Self::of_parts(options, seed, Wire::ALL, BatchBuilder::build)
     }
 
-    /// A producer for a small program: it never compresses, whatever a call says, and has only the APIs of `wire`. Without
-    /// transactions it needs ApiVersions, Metadata, InitProducerId and Produce.
+    /// A producer for a small program: it never compresses, whatever a call says, and has only the
+    /// APIs of `wire`. Without transactions it needs ApiVersions, Metadata, InitProducerId and
+    /// Produce.
     pub fn uncompressed(options: ProducerOptions, seed: u64, wire: Wire) -> Self {
         Self::of_parts(options, seed, wire, BatchBuilder::build_uncompressed)
     }
@@ -551,8 +560,8 @@ impl Producer {
                 let ready = queue
                     .retry_at
                     .max(lingers.then(|| front.created_at + self.options.linger));
-                // A batch that is ready but not sent waits for metadata or a producer id, whose arrival starts the next
-                // turn.
+                // A batch that is ready but not sent waits for metadata or a producer id, whose
+                // arrival starts the next turn.
                 next = earliest(next, ready.filter(|at| *at > self.now));
             }
         }

@@ -19,18 +19,19 @@ use super::batch::{Batch, Entry, Origin, Routing};
 use super::rerouting::Route;
 use super::{Place, Producer, ProducerRecord, SendCall, Tried, UNKNOWN_TOPIC_WAIT, Unplaced};
 
-/// The largest record, in bytes. Its request stays below the default of `socket.request.max.bytes`, above which a broker
-/// closes the connection.
+/// The largest record, in bytes. Its request stays below the default of `socket.request.max.bytes`,
+/// above which a broker closes the connection.
 const RECORD_BYTES_MAX: usize = BATCH_BYTES_MAX - 64 * 1024;
 
 /// The largest size of a length or delta in a record.
 const VARINT_BYTES_MAX: usize = 5;
 /// The largest size of a record's fields beside key, value and headers.
 const RECORD_OVERHEAD_MAX: usize = 1 + 10 + 5 * VARINT_BYTES_MAX;
-/// How long a record waits for its partition to appear in the metadata. It may have been added a moment ago.
+/// How long a record waits for its partition to appear in the metadata. It may have been added a
+/// moment ago.
 const NEW_PARTITION_WAIT: Duration = Duration::from_millis(300);
-/// The size up to which calls with acks=0 share a batch, in bytes: the default `batch.size` of Java's client. No response
-/// would say that their common batch is too large for the topic.
+/// The size up to which calls with acks=0 share a batch, in bytes: the default `batch.size` of
+/// Java's client. No response would say that their common batch is too large for the topic.
 const UNACKED_SHARED_BYTES_MAX: usize = 16 * 1024;
 
 impl Producer {
@@ -68,7 +69,8 @@ impl Producer {
         awaited.chain(batched.map(|((topic, _), _)| topic))
     }
 
-    /// A missing topic slows down the requests for all others, so it counts only while a call waits for it.
+    /// A missing topic slows down the requests for all others, so it counts only while a call waits
+    /// for it.
     pub(super) fn give_up_missing_topics(&mut self) {
         if self.net.has_missing_topics() && self.tried.count == self.waiting.len() {
             let awaited = self.awaited_topics().cloned().collect();
@@ -91,7 +93,8 @@ impl Producer {
         })
     }
 
-    /// Fails the calls that wait for a topic which can't be created. Their records for that topic are never sent.
+    /// Fails the calls that wait for a topic which can't be created. Their records for that topic
+    /// are never sent.
     pub fn refuse_topic(&mut self, topic: &TopicName, error: ErrorCode, message: &str) {
         for call in self.sends.values_mut() {
             let before = call.unplaced.len();
@@ -303,7 +306,8 @@ impl Producer {
                 && (call.acks != 0 || size <= UNACKED_SHARED_BYTES_MAX || continues_call())
         };
         if !queue.batches.back().is_some_and(fits) {
-            // The last batch will wait behind others. Its buffer has grown by doubling, and a clone has no spare room.
+            // The last batch will wait behind others. Its buffer has grown by doubling, and a clone
+            // has no spare room.
             if let Some(last) = queue.batches.iter_mut().skip(2).next_back() {
                 last.builder = last.builder.clone();
             }

@@ -1,5 +1,6 @@
-//! Follows the metadata: gives waiting records another partition if theirs is gone, or has no leader and they have no key.
-//! A record that a broker may have is never moved, because that could duplicate it.
+//! Follows the metadata: gives waiting records another partition if theirs is gone, or has no
+//! leader and they have no key. A record that a broker may have is never moved, because that could
+//! duplicate it.
 
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, TopicName, Uuid};
@@ -11,7 +12,8 @@ use super::super::partitioner::Spread;
 use super::batch::{Entry, Routing};
 use super::{Place, Producer, Tried, UNKNOWN_TOPIC_WAIT};
 
-/// How long records without a key wait for a leader if any other partition would store them behind later records.
+/// How long records without a key wait for a leader if any other partition would store them behind
+/// later records.
 const LEADER_WAIT: Duration = Duration::from_secs(5);
 
 /// What the producer knows of a topic for which it has placed records.
@@ -129,8 +131,8 @@ impl Producer {
             .collect()
     }
 
-    /// Partitions the waiting records of a topic anew. Until its requests in flight have ended, nothing is placed or sent
-    /// for the topic, so that the records of each key stay in order.
+    /// Partitions the waiting records of a topic anew. Until its requests in flight have ended,
+    /// nothing is placed or sent for the topic, so that the records of each key stay in order.
     fn follow_recreation(&mut self, now: Instant, topic: &TopicName) {
         let places = self.places_of(topic);
         let is_busy = |place| {
@@ -176,8 +178,9 @@ impl Producer {
         }
     }
 
-    /// Moves records without a key away from these partitions. At first a record goes only to a partition that has got no
-    /// later record, so that each partition keeps the order of the calls. After `LEADER_WAIT`, any partition will do.
+    /// Moves records without a key away from these partitions. At first a record goes only to a
+    /// partition that has got no later record, so that each partition keeps the order of the calls.
+    /// After `LEADER_WAIT`, any partition will do.
     fn move_keyless(&mut self, now: Instant, topic: &TopicName, stranded: &[Place]) -> Option<()> {
         let route = self.routes.get(topic)?;
         let partitions = self.net.topic(topic)?.partitions.len() as i32;
@@ -219,8 +222,8 @@ impl Producer {
             && oldest.is_some_and(|batch| batch.created_at + LEADER_WAIT <= now)
     }
 
-    /// Takes records that no broker has out of their batches, in the order of the calls. With `keyless_after`, it takes only
-    /// those without a key that have a higher serial.
+    /// Takes records that no broker has out of their batches, in the order of the calls. With
+    /// `keyless_after`, it takes only those without a key that have a higher serial.
     fn take_entries(&mut self, places: &[Place], keyless_after: Option<u64>) -> Vec<Entry> {
         let is_wanted = |entry: &Entry| {
             keyless_after.is_none_or(|serial| {

@@ -38,7 +38,8 @@ impl Producer {
                 continue;
             };
             let leader = self.net.leader(&place.0, place.1);
-            // A new leader gets the batch at once, without the pause after the previous leader's failure.
+            // A new leader gets the batch at once, without the pause after the previous leader's
+            // failure.
             let term = leader.map(|leader| (leader, self.net.leader_epoch(&place.0, place.1)));
             let patient = queue.retry_at.is_some_and(|at| at > now) && term == queue.asked;
             if patient {
@@ -160,7 +161,8 @@ impl Producer {
             .with_acks(acks)
             .with_timeout_ms(patience.as_millis() as i32)
             .with_topic_data(topics.collect());
-        // The broker answers within its own timeout; this longer one is for a broker that does not answer at all.
+        // The broker answers within its own timeout; this longer one is for a broker that does not
+        // answer at all.
         let timeout = patience + Duration::from_millis(500);
         let tag = self.net.send(
             now,

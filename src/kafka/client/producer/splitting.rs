@@ -1,10 +1,12 @@
-//! Rebuilds batches, so that no call fails for the records of another, and no abandoned record is sent.
+//! Rebuilds batches, so that no call fails for the records of another, and no abandoned record is
+//! sent.
 //!
-//! A broker refuses a batch as a whole, so the producer halves it until the cause is alone (KIP-126).
+//! A broker refuses a batch as a whole, so the producer halves it until the cause is alone
+//! (KIP-126).
 //!
-//! A refused batch may still be in the log from an earlier attempt, if the topic's rules have changed since. Its first
-//! piece therefore gets its sequence number. A broker accepts that only if it lacks the whole batch, which clears the
-//! other pieces, too.
+//! A refused batch may still be in the log from an earlier attempt, if the topic's rules have
+//! changed since. Its first piece therefore gets its sequence number. A broker accepts that only if
+//! it lacks the whole batch, which clears the other pieces, too.
 
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::batch::BATCH_HEADER_BYTES;
@@ -47,8 +49,8 @@ impl Producer {
         }
 
         let entries = batch.entries(place.1)?;
-        // Programs expect that a call with a bad record stores nothing of its batch, so one call is split only if that
-        // lets all its records pass.
+        // Programs expect that a call with a bad record stores nothing of its batch, so one call is
+        // split only if that lets all its records pass.
         let all_fit = |limit| {
             entries
                 .iter()
@@ -73,7 +75,8 @@ impl Producer {
         Some(())
     }
 
-    /// Leaves the abandoned records out of a batch that is not in flight, unless a broker may have it.
+    /// Leaves the abandoned records out of a batch that is not in flight, unless a broker may have
+    /// it.
     pub(super) fn drop_abandoned(&mut self, place: &Place, at: usize) {
         let batch = self
             .queues

@@ -1,4 +1,5 @@
-//! What the host says to a share consumer, and what the share consumer answers. Its events are a consumer's.
+//! What the host says to a share consumer, and what the share consumer answers. Its events are a
+//! consumer's.
 
 use tabmq_base::time::Duration;
 use tabmq_base::types::TopicName;
@@ -17,8 +18,8 @@ pub struct ShareOptions {
     pub member_id: String,
     /// `max.poll.records`: how many records one fetch acquires.
     pub records_max: i32,
-    /// `share.acquire.mode` (KIP-1206): true for `record_limit`, which never acquires more than `records_max`; false for
-    /// `batch_optimized`, which acquires whole batches.
+    /// `share.acquire.mode` (KIP-1206): true for `record_limit`, which never acquires more than
+    /// `records_max`; false for `batch_optimized`, which acquires whole batches.
     pub strict_limit: bool,
     /// `fetch.max.wait.ms`: how long a broker holds a fetch that has no records.
     pub fetch_wait: Duration,
@@ -71,8 +72,8 @@ pub enum ShareCall {
     },
     /// The host ends now: send the acknowledgements, leave the group, and wait for no answer.
     Depart,
-    /// Wait for the records in the host's hands, send their acknowledgements, release all others, leave the group, and close
-    /// the connections.
+    /// Wait for the records in the host's hands, send their acknowledgements, release all others,
+    /// leave the group, and close the connections.
     Close,
 }
 
@@ -88,8 +89,8 @@ pub enum ShareReply {
 /// Records that the broker has locked for this member. The host finishes each of them.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ShareBatch {
-    /// The number of the first record's delivery; those of the others follow. A record that is delivered again gets a new
-    /// number.
+    /// The number of the first record's delivery; those of the others follow. A record that is
+    /// delivered again gets a new number.
     pub first_delivery: u64,
     /// How many times these records have been delivered, with this time.
     pub delivery_count: i16,

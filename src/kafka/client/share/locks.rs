@@ -1,5 +1,5 @@
-//! The locks of a session's records. The host mostly finishes records in their order, and thousands of them for each fetch, so
-//! the first lock is found and removed in constant time.
+//! The locks of a session's records. The host mostly finishes records in their order, and thousands
+//! of them for each fetch, so the first lock is found and removed in constant time.
 
 use std::collections::VecDeque;
 
@@ -17,7 +17,8 @@ pub(super) struct Lock {
     /// The number of the record's delivery.
     pub delivery: u64,
     pub place: Place,
-    /// When to extend it, or when it ends if only the host extends it. Never moves to an earlier time.
+    /// When to extend it, or when it ends if only the host extends it. Never moves to an earlier
+    /// time.
     pub renew_at: Instant,
     /// The host has the record.
     pub with_host: bool,

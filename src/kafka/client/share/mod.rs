@@ -1,13 +1,14 @@
-//! The share consumer: a member of a share group (KIP-932), whose members get the records of a topic as from a queue. The
-//! broker locks each record for the member that gets it, until that member has finished it or the lock has expired.
+//! The share consumer: a member of a share group (KIP-932), whose members get the records of a
+//! topic as from a queue. The broker locks each record for the member that gets it, until that
+//! member has finished it or the lock has expired.
 //!
 //! - `membership` (shared with the consumer): which partitions are assigned to it;
-//! - `sessions`: fetches, acknowledgements and locks, with a `session` for each broker, which has its `locks` and its
-//!   `unread` records.
+//! - `sessions`: fetches, acknowledgements and locks, with a `session` for each broker, which has
+//!   its `locks` and its `unread` records.
 //!
-//! It fetches only when the host needs records and none are waiting, so that the others are left for other members. While a
-//! record waits for the host, the lock is extended after half of its time, and also while the host has it, unless the host
-//! wants to do that itself.
+//! It fetches only when the host needs records and none are waiting, so that the others are left
+//! for other members. While a record waits for the host, the lock is extended after half of its
+//! time, and also while the host has it, unless the host wants to do that itself.
 
 mod api;
 mod locks;
@@ -63,7 +64,8 @@ pub struct ShareConsumer {
     sessions: Sessions,
     poll: Option<Poll>,
     started: bool,
-    /// True once the host was told that the consumer can't continue. It fetches no more, but still acknowledges and leaves.
+    /// True once the host was told that the consumer can't continue. It fetches no more, but still
+    /// acknowledges and leaves.
     crashed: bool,
     /// `Net::metadata_version` when the topics were last checked for errors.
     checked: Option<u64>,
@@ -352,8 +354,8 @@ impl ShareConsumer {
         }
     }
 
-    /// Closing takes these steps: the records that wait are released, the host finishes its own, the sessions are closed with
-    /// the last acknowledgements, and the member leaves its group.
+    /// Closing takes these steps: the records that wait are released, the host finishes its own,
+    /// the sessions are closed with the last acknowledgements, and the member leaves its group.
     fn close_if_left(&mut self, now: Instant) {
         let Some(closing) = &self.closing else { return };
         let (call, over) = (closing.call, closing.is_over(now));

@@ -1,4 +1,5 @@
-//! A share session with one broker (KIP-932), which knows the partitions that the member reads there.
+//! A share session with one broker (KIP-932), which knows the partitions that the member reads
+//! there.
 //!
 //! | the next request | its epoch |
 //! |---|---|
@@ -6,12 +7,14 @@
 //! | continues the session | 1, 2, ... |
 //! | closes the session; the broker releases all records that are still locked | -1 |
 //!
-//! A session has one request in flight at a time, so acknowledgements wait for the response to a fetch. To keep that wait
-//! short, a fetch is a long poll only if no record of the session is locked: then there is nothing to acknowledge before
-//! its response. While the host has records, a fetch waits `SHORT_WAIT` at most.
+//! A session has one request in flight at a time, so acknowledgements wait for the response to a
+//! fetch. To keep that wait short, a fetch is a long poll only if no record of the session is
+//! locked: then there is nothing to acknowledge before its response. While the host has records, a
+//! fetch waits `SHORT_WAIT` at most.
 //!
-//! A fetch with acknowledgements is answered only when they are written. While the host asks for more and more records, it
-//! would wait for that write after every few. So such a fetch leaves them to the next request, and does not wait for records.
+//! A fetch with acknowledgements is answered only when they are written. While the host asks for
+//! more and more records, it would wait for that write after every few. So such a fetch leaves them
+//! to the next request, and does not wait for records.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -41,7 +44,8 @@ const CLOSES: i32 = -1;
 const BYTES_MAX: i32 = 50 << 20;
 /// How long a broker may hold a fetch while records of the session are locked.
 const SHORT_WAIT: Duration = Duration::from_millis(50);
-/// How long an acknowledgement waits for others, or for the next fetch, to share a request with them.
+/// How long an acknowledgement waits for others, or for the next fetch, to share a request with
+/// them.
 const LINGER: Duration = Duration::from_millis(50);
 
 /// The protocol's types of acknowledgements, besides those in `Outcome`.
@@ -51,7 +55,8 @@ pub(super) const RENEW: i8 = 4;
 /// The type of acknowledgement of each record.
 pub(super) type Acks = SortedMap<Place, i8>;
 
-/// The partitions to read from a broker. Shared, so that a session sees at once that they are the same.
+/// The partitions to read from a broker. Shared, so that a session sees at once that they are the
+/// same.
 pub(super) type Wanted = Arc<SortedSet<Partition>>;
 
 /// A request in flight.
@@ -110,8 +115,8 @@ impl Session {
         lock.is_some()
     }
 
-    /// Acknowledges a record at once, and answers the call then. `lock_time`: how long the broker extends a lock. False if
-    /// the record is not locked by this session.
+    /// Acknowledges a record at once, and answers the call then. `lock_time`: how long the broker
+    /// extends a lock. False if the record is not locked by this session.
     pub fn answer(
         &mut self,
         now: Instant,
@@ -133,8 +138,8 @@ impl Session {
         true
     }
 
-    /// Extends the locks that are due. `every`: the time until they are due again. `extends`: also of the host's records.
-    /// Otherwise those are lost.
+    /// Extends the locks that are due. `every`: the time until they are due again. `extends`: also
+    /// of the host's records. Otherwise those are lost.
     pub fn renew_due(&mut self, now: Instant, every: Duration, extends: bool) {
         let (acks, acks_at) = (&mut self.acks, &mut self.acks_at);
         for unread in self
@@ -165,8 +170,9 @@ impl Session {
         });
     }
 
-    /// Sends the request that is due, if there is one. `wanted`: the partitions to read; `fetches`: the host needs records.
-    /// False if the session is over: it has neither partitions nor locked records, and the broker does not know it.
+    /// Sends the request that is due, if there is one. `wanted`: the partitions to read; `fetches`:
+    /// the host needs records. False if the session is over: it has neither partitions nor locked
+    /// records, and the broker does not know it.
     pub fn act(&mut self, turn: &mut SessionTurn<'_>, wanted: &Wanted, fetches: bool) -> bool {
         let ends = wanted.is_empty() && self.locks.is_empty() && self.unread.is_empty();
         if ends && self.epoch == OPENS && self.in_flight.is_none() {
@@ -177,7 +183,8 @@ impl Session {
         }
         self.not_before = None;
         let fetches = fetches && !wanted.is_empty();
-        // A fetch with a renewal brings no records, and one with another partition would add it to the session.
+        // A fetch with a renewal brings no records, and one with another partition would add it to
+        // the session.
         let mut checked = None;
         let travels = |((partition, _), ack): (&Place, &i8)| {
             *ack != RENEW
@@ -333,8 +340,8 @@ impl Session {
         });
     }
 
-    /// The broker has ended the session. Returns the records whose acknowledgements it may not have, or that the host still
-    /// has.
+    /// The broker has ended the session. Returns the records whose acknowledgements it may not
+    /// have, or that the host still has.
     pub fn lose(&mut self) -> Acks {
         self.epoch = OPENS;
         self.partitions = Wanted::default();
@@ -343,7 +350,8 @@ impl Session {
         self.forget(&|_| true)
     }
 
-    /// Forgets the locks and acknowledgements of some records. Returns those that the host has finished, or still has.
+    /// Forgets the locks and acknowledgements of some records. Returns those that the host has
+    /// finished, or still has.
     pub fn forget(&mut self, is_lost: &dyn Fn(&Place) -> bool) -> Acks {
         let mut lost = Acks::new();
         self.acks.retain(|place, ack| {
@@ -396,8 +404,8 @@ impl SessionTurn<'_> {
     }
 }
 
-/// Of each partition the batches of consecutive offsets: the first and the last one, and a type for each, or a single type
-/// if all have the same.
+/// Of each partition the batches of consecutive offsets: the first and the last one, and a type for
+/// each, or a single type if all have the same.
 fn acknowledgements(acks: &Acks) -> SortedMap<Partition, Vec<(i64, i64, Vec<i8>)>> {
     let mut partitions: SortedMap<Partition, Vec<(i64, i64, Vec<i8>)>> = SortedMap::new();
     let mut acks = acks.iter().peekable();

@@ -40,7 +40,8 @@ struct Alone {
 }
 
 impl Alone {
-    /// A member that knows its coordinator, and its request to join. Broker 1 leads both partitions of its topic.
+    /// A member that knows its coordinator, and its request to join. Broker 1 leads both partitions
+    /// of its topic.
     fn joining() -> (Self, Tag) {
         let options = ShareOptions {
             client: ClientOptions {
@@ -107,7 +108,8 @@ impl Alone {
         alone
     }
 
-    /// As `joined`, with its session open and a poll for `records_max` records. Its second fetch is the result.
+    /// As `joined`, with its session open and a poll for `records_max` records. Its second fetch is
+    /// the result.
     fn polling(records_max: usize) -> (Self, (Tag, ShareFetchRequest)) {
         let mut alone = Self::joined();
         assert!(
@@ -641,7 +643,8 @@ fn a_record_that_comes_again_gets_no_acknowledgement_of_its_earlier_delivery() {
     assert_eq!(acks_of(&alone.fetch().1), []);
 }
 
-/// A response with three acquired batches of one record. The first two use up what is decoded at once.
+/// A response with three acquired batches of one record. The first two use up what is decoded at
+/// once.
 fn large_batches() -> ShareFetchResponse {
     let mut records = BytesMut::new();
     for base in 0..3 {

@@ -1,5 +1,5 @@
-//! Acquired records that are still in their batches. A small response may hold gigabytes when it is decompressed, so batches
-//! are decoded only when the host needs records.
+//! Acquired records that are still in their batches. A small response may hold gigabytes when it is
+//! decompressed, so batches are decoded only when the host needs records.
 
 use std::collections::VecDeque;
 
@@ -13,7 +13,8 @@ use tabmq_protocol::records::{Record, decode_records};
 use super::super::fetcher::{DECODED_BYTES_MAX, memory_bytes};
 use super::locks::Partition;
 
-/// The most offsets of one range that are acknowledged without their records. The locks of any others expire.
+/// The most offsets of one range that are acknowledged without their records. The locks of any
+/// others expire.
 const OFFSETS_MAX: usize = 100_000;
 
 /// What is left of a response's records of one partition.
@@ -60,8 +61,8 @@ impl Unread {
         usize::try_from(each.fold(0, u64::saturating_add)).unwrap_or(usize::MAX)
     }
 
-    /// Takes off the acquired offsets up to the end of the next batch; without another batch, all. Also gives the memory that
-    /// the batch's records take.
+    /// Takes off the acquired offsets up to the end of the next batch; without another batch, all.
+    /// Also gives the memory that the batch's records take.
     pub fn read_on(&mut self, decoded: &mut Decoded) -> Result<(Vec<Part>, usize), BatchError> {
         let first = self
             .ranges
@@ -150,8 +151,9 @@ impl Unread {
     }
 }
 
-/// Batches of which this member has acquired only the first records, the latest last. A broker sends such a batch again with
-/// each of its other parts, and to decode it each time would take longer than the host's work.
+/// Batches of which this member has acquired only the first records, the latest last. A broker
+/// sends such a batch again with each of its other parts, and to decode it each time would take
+/// longer than the host's work.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Decoded(VecDeque<DecodedBatch>);
 

@@ -186,7 +186,8 @@ fn who_stopped_in_good_order_and_says_so_stays_eligible() {
     let epoch = bench.committed.broker(BrokerId(2)).unwrap().epoch.0;
     bench.register_after(2, 99, epoch);
     assert_eq!(bench.standing().1, ids(&[2]));
-    // The new incarnation has had no controlled shutdown, so naming its epoch does not make it eligible.
+    // The new incarnation has had no controlled shutdown, so naming its epoch does not make it
+    // eligible.
     let epoch = bench.committed.broker(BrokerId(2)).unwrap().epoch.0;
     bench.register_after(2, 98, epoch);
     assert_eq!(bench.standing().1, vec![]);

@@ -1,5 +1,5 @@
-//! Tests of the controller alone: each passes requests, and compares the records and responses. A second image replays
-//! the records of each decision, as brokers do.
+//! Tests of the controller alone: each passes requests, and compares the records and responses. A
+//! second image replays the records of each decision, as brokers do.
 
 mod brokers;
 mod electing;
@@ -145,7 +145,8 @@ impl Bench {
         (response.topics[0].partitions[0].error_code, decision)
     }
 
-    /// Lets a broker's session end, so that the controller fences the broker. All others send heartbeats.
+    /// Lets a broker's session end, so that the controller fences the broker. All others send
+    /// heartbeats.
     fn lose(&mut self, id: i32) -> Decision {
         self.now = self.now + Duration::from_millis(900);
         let others: Vec<BrokerId> = self

@@ -9,8 +9,8 @@ use tabmq_protocol::messages::{
 };
 
 impl Bench {
-    /// Reassigns partition 0 of a topic, or cancels its reassignment if `replicas` is `None`. Returns the error and the
-    /// decision.
+    /// Reassigns partition 0 of a topic, or cancels its reassignment if `replicas` is `None`.
+    /// Returns the error and the decision.
     fn reassign(&mut self, name: &str, replicas: Option<&[i32]>) -> (i16, Decision) {
         let replicas = replicas.map(|ids| ids.iter().map(|id| messages::BrokerId(*id)).collect());
         let partition = ReassignablePartition::default()
@@ -60,7 +60,8 @@ fn a_partition_moves_when_the_new_replicas_are_in_sync_and_its_leader_with_it() 
     };
     assert_eq!(only_change(&decision), begun);
     assert_eq!(bench.ongoing(), [("t".to_owned(), vec![4], vec![1])]);
-    // The ISR completes the reassignment. It removes the old leader, whose response has NEW_LEADER_ELECTED.
+    // The ISR completes the reassignment. It removes the old leader, whose response has
+    // NEW_LEADER_ELECTED.
     let (error, decision) = bench.alter_isr("t", &[1, 2, 4]);
     assert_eq!(error, ErrorCode::NewLeaderElected.code());
     let done = PartitionChange {
@@ -185,7 +186,8 @@ fn another_target_replaces_the_first_one() {
     let (error, _) = bench.reassign("t", Some(&[4, 5]));
     assert_eq!(error, 0);
     let state = bench.first("t").1;
-    // The first reassignment was adding broker 3, which the second one drops. Broker 4 still counts as added.
+    // The first reassignment was adding broker 3, which the second one drops. Broker 4 still counts
+    // as added.
     assert_eq!(
         (state.replicas, state.isr),
         (ids(&[4, 5, 1, 2]), ids(&[1, 2]))

@@ -1,5 +1,5 @@
-//! The assignors of consumer groups (KIP-848), `uniform` and `range`, which divide the partitions among the members; and that
-//! of share groups (KIP-932), `simple`.
+//! The assignors of consumer groups (KIP-848), `uniform` and `range`, which divide the partitions
+//! among the members; and that of share groups (KIP-932), `simple`.
 
 use tabmq_base::sorted::{SortedMap, SortedSet, sort_short};
 use tabmq_base::types::{LogId, TopicId};
@@ -20,8 +20,8 @@ pub struct Candidate {
     pub before: Target,
 }
 
-/// Divides the partitions among members. `counts`: the number of partitions of each topic. A partition whose topic has no
-/// subscriber goes to nobody.
+/// Divides the partitions among members. `counts`: the number of partitions of each topic. A
+/// partition whose topic has no subscriber goes to nobody.
 pub fn assign(
     assignor: &str,
     members: &SortedMap<String, Candidate>,
@@ -39,8 +39,8 @@ pub fn assign(
     targets
 }
 
-/// Gives each partition to at least one subscriber, and each subscriber at least one partition. With more members than
-/// partitions, several share one.
+/// Gives each partition to at least one subscriber, and each subscriber at least one partition.
+/// With more members than partitions, several share one.
 fn simple(
     members: &SortedMap<String, Candidate>,
     counts: &SortedMap<TopicId, usize>,
@@ -57,7 +57,8 @@ fn simple(
         if subscribers.is_empty() || all.is_empty() {
             continue;
         }
-        // Each topic begins with another member, so that topics of one partition do not all go to the first.
+        // Each topic begins with another member, so that topics of one partition do not all go to
+        // the first.
         for at in 0..all.len().max(subscribers.len()) {
             let (id, place) = (
                 subscribers.get((turn + at) % subscribers.len()),
@@ -78,8 +79,9 @@ fn places(topic_id: TopicId, count: usize) -> impl Iterator<Item = LogId> {
     })
 }
 
-/// Gives each subscriber of a topic consecutive partitions, in the order of instance ids and then of member ids. Topics with
-/// as many partitions are divided in the same way, so that a member can join their records.
+/// Gives each subscriber of a topic consecutive partitions, in the order of instance ids and then
+/// of member ids. Topics with as many partitions are divided in the same way, so that a member can
+/// join their records.
 fn range(
     members: &SortedMap<String, Candidate>,
     counts: &SortedMap<TopicId, usize>,
@@ -113,8 +115,8 @@ fn range(
     }
 }
 
-/// Gives all members the same number of partitions, or as close to that as their subscriptions allow. A member keeps its
-/// partitions if it does not have too many.
+/// Gives all members the same number of partitions, or as close to that as their subscriptions
+/// allow. A member keeps its partitions if it does not have too many.
 fn uniform(
     members: &SortedMap<String, Candidate>,
     counts: &SortedMap<TopicId, usize>,
@@ -155,7 +157,8 @@ fn uniform(
     topics.retain(|(subscribers, ..)| !subscribers.is_empty());
     sort_short(&mut topics, |a, b| (a.0.len(), a.1) < (b.0.len(), b.1));
     let mut unbalanced = true;
-    // Each round after the first moves a partition from a member to one that has at least two fewer.
+    // Each round after the first moves a partition from a member to one that has at least two
+    // fewer.
     while unbalanced {
         unbalanced = false;
         for (subscribers, topic, count) in &topics {

@@ -1,4 +1,5 @@
-//! A classic group: its state, members, generation and protocol. `join`, `sync`, `rebalance` and others change it.
+//! A classic group: its state, members, generation and protocol. `join`, `sync`, `rebalance` and
+//! others change it.
 //!
 //! ```text
 //! from                 on                                                      to
@@ -89,7 +90,8 @@ pub(super) struct Member {
     pub(super) assignment: Bytes,
     pub(super) awaiting_join: Option<Waiter>,
     pub(super) awaiting_sync: Option<Waiter>,
-    /// True until the member has got its first JoinGroup response. Until then it sends no heartbeats.
+    /// True until the member has got its first JoinGroup response. Until then it sends no
+    /// heartbeats.
     pub(super) is_new: bool,
 }
 
@@ -291,7 +293,8 @@ impl ClassicGroup {
         Duration::from_millis(longest.max(0) as u64)
     }
 
-    /// Checks that `member` belongs to the group, and that it is the static member `instance` if that is given.
+    /// Checks that `member` belongs to the group, and that it is the static member `instance` if
+    /// that is given.
     pub(super) fn validate_member(
         &self,
         member: &str,
@@ -337,7 +340,8 @@ impl ClassicGroup {
         self.members.insert(member.id.clone(), member);
     }
 
-    /// Removes a member, or an unused member id. If it was the leader, another member becomes leader.
+    /// Removes a member, or an unused member id. If it was the leader, another member becomes
+    /// leader.
     pub(super) fn remove(&mut self, id: &str) -> Option<Member> {
         let removed = self.members.remove(id);
         if let Some(instance) = removed.as_ref().and_then(|member| member.instance.as_ref()) {
@@ -351,7 +355,8 @@ impl ClassicGroup {
         removed
     }
 
-    /// Gives a static member a new id. Returns the old member, whose waiting requests the caller must answer.
+    /// Gives a static member a new id. Returns the old member, whose waiting requests the caller
+    /// must answer.
     pub(super) fn rename_static(&mut self, old_id: &str, new_id: &str) -> Option<Member> {
         let old = self.members.remove(old_id)?;
         let mut new = old.clone();
@@ -373,7 +378,8 @@ impl ClassicGroup {
         Some(old)
     }
 
-    /// Makes sure that the leader is a member that has joined the next generation. False if none has.
+    /// Makes sure that the leader is a member that has joined the next generation. False if none
+    /// has.
     pub(super) fn elect_joined_leader(&mut self) -> bool {
         let joined = |member: &Member| member.awaiting_join.is_some();
         let leads = self
@@ -394,7 +400,8 @@ impl ClassicGroup {
         true
     }
 
-    /// The protocol that most members prefer among those that all support. In a tie, the alphabetically first.
+    /// The protocol that most members prefer among those that all support. In a tie, the
+    /// alphabetically first.
     pub(super) fn select_protocol(&self) -> Option<String> {
         let mut votes: SortedMap<&str, usize> = SortedMap::new();
         for member in self.members() {
@@ -498,8 +505,8 @@ impl ClassicGroup {
         }
     }
 
-    /// The topics that the members subscribe to. `None` if this is not a consumer group or a member's metadata can't be
-    /// read.
+    /// The topics that the members subscribe to. `None` if this is not a consumer group or a
+    /// member's metadata can't be read.
     pub(super) fn subscribed_topics(&self) -> Option<SortedSet<String>> {
         if !self.is_consumer_group() {
             return None;
@@ -544,7 +551,8 @@ impl ClassicGroup {
         }
     }
 
-    /// Starts a session for a member or an unused member id. It is removed unless it sends a request within `timeout`.
+    /// Starts a session for a member or an unused member id. It is removed unless it sends a
+    /// request within `timeout`.
     pub(super) fn start_session(&self, turn: &mut ShardTurn<'_>, member: &str, timeout: Duration) {
         turn.set_timer(self.session_timer(member), timeout);
     }
@@ -577,8 +585,8 @@ impl ClassicGroup {
         }
     }
 
-    /// The new ids of static members could not be written: gives them back the old ids in `written`. If a rebalance has
-    /// begun since, they keep the new ids.
+    /// The new ids of static members could not be written: gives them back the old ids in
+    /// `written`. If a rebalance has begun since, they keep the new ids.
     pub(super) fn restore_static_members(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -617,7 +625,8 @@ impl ClassicGroup {
     }
 }
 
-/// The topics in a ConsumerProtocolSubscription. Every version begins with the version (int16) and an array of topic names.
+/// The topics in a ConsumerProtocolSubscription. Every version begins with the version (int16) and
+/// an array of topic names.
 fn subscription_topics(metadata: &[u8]) -> Option<Vec<String>> {
     let mut rest = metadata.get(2..)?;
     let mut take = |count: usize| {

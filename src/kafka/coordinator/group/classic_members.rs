@@ -1,4 +1,5 @@
-//! Members of the classic protocol in a consumer group (KIP-848). JoinGroup, SyncGroup, Heartbeat and LeaveGroup mean for them:
+//! Members of the classic protocol in a consumer group (KIP-848). JoinGroup, SyncGroup, Heartbeat
+//! and LeaveGroup mean for them:
 //!
 //! | request | in a consumer group |
 //! |---|---|
@@ -281,7 +282,8 @@ impl Shard {
             duration(classic.session_timeout_ms),
         );
         let is_free = |place| current.assigned.contains_key(place) || !group.is_owned(*place);
-        // Without members of the new protocol, only a JoinGroup computes the next target assignment.
+        // Without members of the new protocol, only a JoinGroup computes the next target
+        // assignment.
         let is_classic = group
             .members()
             .values()

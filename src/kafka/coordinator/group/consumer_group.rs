@@ -1,11 +1,13 @@
-//! A consumer group of KIP-848 or a share group of KIP-932, as its records define it. Nothing about it is only in memory but
-//! its timers. In a share group several members may have a partition, so a member gets its target at once.
+//! A consumer group of KIP-848 or a share group of KIP-932, as its records define it. Nothing about
+//! it is only in memory but its timers. In a share group several members may have a partition, so a
+//! member gets its target at once.
 //!
 //! Three epochs say how far a change has come:
 //!
 //! - the *group epoch* rises when members, their subscriptions or the topics change;
 //! - the *assignment epoch* is the group epoch for which the target assignment was computed;
-//! - a *member epoch* is the assignment epoch up to which the member has given up and got partitions.
+//! - a *member epoch* is the assignment epoch up to which the member has given up and got
+//!   partitions.
 //!
 //! ```text
 //! state          what is behind
@@ -120,7 +122,8 @@ pub enum MemberState {
 }
 
 impl MemberState {
-    /// The state with this number. An unknown one counts as `Waiting`, from which every target can be reached.
+    /// The state with this number. An unknown one counts as `Waiting`, from which every target can
+    /// be reached.
     pub fn of(number: i8) -> Self {
         match number {
             0 => Self::Stable,
@@ -436,7 +439,8 @@ impl ConsumerGroup {
     }
 }
 
-/// Hashes the topics that exist: their names, ids and numbers of partitions (FNV-1a). 0 without topics.
+/// Hashes the topics that exist: their names, ids and numbers of partitions (FNV-1a). 0 without
+/// topics.
 pub fn hash_of(topics: &SortedSet<TopicName>, known: &SortedMap<TopicName, KnownTopic>) -> i64 {
     let found: Vec<_> = topics
         .iter()
@@ -482,8 +486,8 @@ pub fn next_share(group: &ConsumerGroup, member: &str, topics: &SortedSet<TopicI
 
 /// The next assignment of a member on its way to its target (KIP-848, "Current Assignment").
 ///
-/// `owned`: the partitions that the member says it has; `None` if it did not say. `topics`: the ids of the topics it
-/// subscribes to. `resubscribed`: true if these have just changed.
+/// `owned`: the partitions that the member says it has; `None` if it did not say. `topics`: the ids
+/// of the topics it subscribes to. `resubscribed`: true if these have just changed.
 pub fn next_assignment(
     group: &ConsumerGroup,
     member: &str,
@@ -512,7 +516,8 @@ pub fn next_assignment(
     {
         return current;
     }
-    // The member has left topics. It gives up their partitions, even before a new target is computed.
+    // The member has left topics. It gives up their partitions, even before a new target is
+    // computed.
     let (mut assigned, mut revoking) = (Owned::new(), current.revoking.clone());
     for (place, epoch) in &current.assigned {
         let list = if topics.contains(&place.topic_id) {

@@ -1,8 +1,9 @@
-//! ConsumerGroupHeartbeat 0-1 (KIP-848): a member joins a consumer group, stays in it, learns its assignment, and leaves.
+//! ConsumerGroupHeartbeat 0-1 (KIP-848): a member joins a consumer group, stays in it, learns its
+//! assignment, and leaves.
 //!
-//! The request's member epoch says what the member wants: 0 to join, -1 to leave, -2 to leave for a while as a static
-//! member; any other epoch is the member's own. 1: the client chooses the member id, and may subscribe with a regular
-//! expression.
+//! The request's member epoch says what the member wants: 0 to join, -1 to leave, -2 to leave for a
+//! while as a static member; any other epoch is the member's own. 1: the client chooses the member
+//! id, and may subscribe with a regular expression.
 
 use std::rc::Rc;
 
@@ -349,7 +350,8 @@ impl Shard {
         turn.set_timer(Timer::member(name, id, Wait::Session), session);
     }
 
-    /// Removes members and their timers. If all others use the classic protocol, the group becomes a classic group.
+    /// Removes members and their timers. If all others use the classic protocol, the group becomes
+    /// a classic group.
     pub(super) fn remove_members(
         &mut self,
         turn: &mut ShardTurn<'_>,

@@ -1,7 +1,8 @@
 //! The names of groups that were deleted, so that their former members are told to join again.
 //!
-//! Kafka answers such a member with GROUP_ID_NOT_FOUND, which is fatal in Java's client and in librdkafka. It seldom has to,
-//! because only an empty group can be deleted. But `reset` removes the members of a running app first.
+//! Kafka answers such a member with GROUP_ID_NOT_FOUND, which is fatal in Java's client and in
+//! librdkafka. It seldom has to, because only an empty group can be deleted. But `reset` removes
+//! the members of a running app first.
 
 use std::collections::VecDeque;
 

@@ -1,7 +1,7 @@
 //! DescribeGroups 0-6, ConsumerGroupDescribe 0-1, ListGroups 0-5, DeleteGroups 0-2.
 //!
-//! - DescribeGroups 3: authorized operations (KIP-430). 4: instance ids. 6: GROUP_ID_NOT_FOUND for a group that does
-//!   not exist (KIP-1043); earlier versions describe it as Dead.
+//! - DescribeGroups 3: authorized operations (KIP-430). 4: instance ids. 6: GROUP_ID_NOT_FOUND for
+//!   a group that does not exist (KIP-1043); earlier versions describe it as Dead.
 //! - ListGroups 4: by state (KIP-518). 5: by type (KIP-848).
 //! - DeleteGroups: deletes groups without members, and their offsets (KIP-229).
 
@@ -31,7 +31,8 @@ use super::schema::{GroupRecord, deletion, tombstone};
 use super::shard::Shard;
 use super::{Gather, GroupCoordinator, ShardTurn, Shared};
 
-/// All operations on a group, one bit each: read, delete, describe, describe configs, alter configs. There are no ACLs.
+/// All operations on a group, one bit each: read, delete, describe, describe configs, alter
+/// configs. There are no ACLs.
 pub(super) const ALL_OPERATIONS: i32 = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
 
 impl GroupCoordinator {

@@ -1,5 +1,5 @@
-//! A consumer group with the changes of one request. Each change is made in a copy of the group at once, so that the next step
-//! sees it, and its record is kept for the log.
+//! A consumer group with the changes of one request. Each change is made in a copy of the group at
+//! once, so that the next step sees it, and its record is kept for the log.
 
 use std::rc::Rc;
 
@@ -143,7 +143,8 @@ impl Draft {
             .for_each(|pattern| self.change(GroupChange::Pattern(pattern, None)));
     }
 
-    /// Looks up the topics of a member's regular expression. Those of other members wait for their own heartbeats.
+    /// Looks up the topics of a member's regular expression. Those of other members wait for their
+    /// own heartbeats.
     pub(super) fn resolve_pattern(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -191,8 +192,9 @@ impl Draft {
             .map_or(0, |known| hash_of(&self.group.topics(), known))
     }
 
-    /// Raises the group epoch if the members, their topics or their assignor changed, and then computes the target
-    /// assignment. It is computed at most once in each assignment interval (KIP-1263).
+    /// Raises the group epoch if the members, their topics or their assignor changed, and then
+    /// computes the target assignment. It is computed at most once in each assignment interval
+    /// (KIP-1263).
     pub(super) fn update(
         &mut self,
         turn: &ShardTurn<'_>,
@@ -342,7 +344,8 @@ impl Draft {
         refused(ErrorCode::GroupMaxSizeReached, message)
     }
 
-    /// Finds the member that sent the request, and checks its epoch. A static member that comes back replaces itself.
+    /// Finds the member that sent the request, and checks its epoch. A static member that comes
+    /// back replaces itself.
     pub(super) fn identify(
         &mut self,
         id: &str,
@@ -382,8 +385,8 @@ impl Draft {
         Ok(())
     }
 
-    /// The epoch must be the member's. The one before is accepted too, if the member has no more partitions than it should,
-    /// because the response with the new epoch may have been lost.
+    /// The epoch must be the member's. The one before is accepted too, if the member has no more
+    /// partitions than it should, because the response with the new epoch may have been lost.
     fn check_epoch(
         &self,
         id: &str,

@@ -102,7 +102,8 @@ pub(super) fn unservable(
     }
 }
 
-/// The error that a client gets when a write has failed. At these errors clients look for the coordinator again, or retry.
+/// The error that a client gets when a write has failed. At these errors clients look for the
+/// coordinator again, or retry.
 pub(super) fn append_error(error: ErrorCode) -> ErrorCode {
     match error {
         ErrorCode::UnknownTopicOrPartition

@@ -1,5 +1,6 @@
-//! Deletes expired offsets: `OFFSETS_RETENTION` after the group became empty (KIP-211), or after the commit if the
-//! offsets belong to no group; or together with their topic. A group without members and offsets is deleted, too.
+//! Deletes expired offsets: `OFFSETS_RETENTION` after the group became empty (KIP-211), or after
+//! the commit if the offsets belong to no group; or together with their topic. A group without
+//! members and offsets is deleted, too.
 
 use tabmq_base::coded;
 use tabmq_base::sorted::SortedSet;

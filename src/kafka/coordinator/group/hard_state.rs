@@ -1,8 +1,9 @@
-//! The state that the records of one partition of `__consumer_offsets` define: groups as of their last record, and
-//! committed offsets. Only `replay` and the ends of transactions change it.
+//! The state that the records of one partition of `__consumer_offsets` define: groups as of their
+//! last record, and committed offsets. Only `replay` and the ends of transactions change it.
 //!
-//! Offsets that a producer commits in a transaction are *pending* until the transaction ends. As in Kafka, the latest
-//! record of a partition counts, not the latest end of a transaction: a later commit makes the pending ones obsolete.
+//! Offsets that a producer commits in a transaction are *pending* until the transaction ends. As in
+//! Kafka, the latest record of a partition counts, not the latest end of a transaction: a later
+//! commit makes the pending ones obsolete.
 
 use std::rc::Rc;
 

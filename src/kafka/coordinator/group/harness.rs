@@ -1,4 +1,5 @@
-//! Drives a coordinator in tests. Time is virtual; the test decides when writes are appended, committed or refused.
+//! Drives a coordinator in tests. Time is virtual; the test decides when writes are appended,
+//! committed or refused.
 
 use bytes::{Bytes, BytesMut};
 
@@ -318,7 +319,8 @@ impl Harness {
         self.log.clear();
     }
 
-    /// Makes a stable group of these clients, in generation 1. Returns their member ids, the leader's first.
+    /// Makes a stable group of these clients, in generation 1. Returns their member ids, the
+    /// leader's first.
     pub(super) fn stable_group(&mut self, clients: &[&str]) -> Vec<String> {
         let ids: Vec<String> = clients
             .iter()
@@ -339,7 +341,8 @@ impl Harness {
         ids
     }
 
-    /// All members send SyncGroup, the first one as the leader. Each member's assignment is its own id.
+    /// All members send SyncGroup, the first one as the leader. Each member's assignment is its own
+    /// id.
     pub(super) fn sync_all(&mut self, ids: &[String], generation: i32) {
         let mut tokens = Vec::new();
         for (at, id) in ids.iter().enumerate() {

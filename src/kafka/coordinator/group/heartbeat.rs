@@ -1,5 +1,5 @@
-//! Heartbeat 0-4: keeps a member's session alive; the response says whether the member must rejoin. 3: static members
-//! (KIP-345).
+//! Heartbeat 0-4: keeps a member's session alive; the response says whether the member must rejoin.
+//! 3: static members (KIP-345).
 
 use tabmq_effects::ReplyToken;
 use tabmq_protocol::ErrorCode;

@@ -1,7 +1,8 @@
 //! JoinGroup 0-9: a client becomes a member, or a member takes part in the next generation.
 //!
 //! - 0: the rebalance timeout is the session timeout; 1 has a field for it (KIP-62).
-//! - 4: a client without a member id gets one with MEMBER_ID_REQUIRED, and joins again with it (KIP-394).
+//! - 4: a client without a member id gets one with MEMBER_ID_REQUIRED, and joins again with it
+//!   (KIP-394).
 //! - 5: static members, by `group.instance.id` (KIP-345).
 //! - 7: the response names the protocol type (KIP-559).
 //! - 8: the request has a reason (KIP-800).
@@ -161,7 +162,8 @@ impl ClassicGroup {
         let size_max = turn.shared.settings.group_size_max;
         match self.state() {
             State::Empty => true,
-            // Counts the members that have rejoined. So if the group is too large, the last ones to rejoin are refused.
+            // Counts the members that have rejoined. So if the group is too large, the last ones to
+            // rejoin are refused.
             State::PreparingRebalance => {
                 let waits = self
                     .member(member)
@@ -269,13 +271,15 @@ impl ClassicGroup {
         member.rebalance_timeout_ms = join.rebalance_timeout_ms;
         member.session_timeout_ms = join.session_timeout_ms;
         if let Some(older) = member.awaiting_join.replace(join.waiter) {
-            // The client has given up its earlier request, but the connection still needs a response to it.
+            // The client has given up its earlier request, but the connection still needs a
+            // response to it.
             let error = ErrorCode::RebalanceInProgress;
             turn.reply(older.token, join_error(&join.member, older.version, error));
         }
     }
 
-    /// A static member has restarted without its id. The new id replaces the old one, which is fenced.
+    /// A static member has restarted without its id. The new id replaces the old one, which is
+    /// fenced.
     fn replace_static_member(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -368,7 +372,8 @@ impl ClassicGroup {
         if waiter.version >= 9 {
             response.skip_assignment = leads;
         } else if was_leader {
-            // The response names the old id as leader, so that the member keeps the assignment instead of making a new one.
+            // The response names the old id as leader, so that the member keeps the assignment
+            // instead of making a new one.
             response.leader = wire(&old_id);
         }
         turn.reply(waiter.token, for_join_version(response, waiter.version));

@@ -42,7 +42,8 @@ impl Shard {
             (None, Some(members)) => self.members_leave(turn, Draft::new(group, members), &leaving),
         };
         let response = LeaveGroupResponse::default().with_members(members);
-        // If the group has become empty, the response waits until the record of the empty group is committed.
+        // If the group has become empty, the response waits until the record of the empty group is
+        // committed.
         turn.then(move |_, turn, written| {
             let response = match written {
                 Ok(()) => for_leave_version(response, version),
@@ -55,7 +56,8 @@ impl Shard {
     }
 }
 
-/// Removes a member of any kind of group, as if it had left. Does nothing unless this broker coordinates the group.
+/// Removes a member of any kind of group, as if it had left. Does nothing unless this broker
+/// coordinates the group.
 pub fn remove_member(
     groups: &mut GroupCoordinator,
     turn: &mut Turn<'_>,

@@ -1,8 +1,9 @@
 //! A live group changes its type, while its members go on (KIP-848, "Online Migration").
 //!
-//! A classic group becomes a consumer group when a member joins with ConsumerGroupHeartbeat. It becomes a classic group again
-//! when the last such member has left. `group.consumer.migration.policy` allows each direction. The members of the other
-//! protocol keep their ids and partitions.
+//! A classic group becomes a consumer group when a member joins with ConsumerGroupHeartbeat. It
+//! becomes a classic group again when the last such member has left.
+//! `group.consumer.migration.policy` allows each direction. The members of the other protocol keep
+//! their ids and partitions.
 
 use std::rc::Rc;
 
@@ -162,7 +163,8 @@ impl Shared {
 }
 
 impl Shard {
-    /// Makes a group classic whose members are all classic once `leaving` have left. Then they rebalance.
+    /// Makes a group classic whose members are all classic once `leaving` have left. Then they
+    /// rebalance.
     pub(super) fn downgrade(
         &mut self,
         turn: &mut ShardTurn<'_>,

@@ -1,10 +1,11 @@
-//! The group coordinator: consumer groups of both protocols, their committed offsets, and share groups, kept on
-//! `__consumer_offsets`.
+//! The group coordinator: consumer groups of both protocols, their committed offsets, and share
+//! groups, kept on `__consumer_offsets`.
 //!
-//! A broker coordinates the groups of each partition of `__consumer_offsets` that it leads. The runtime
-//! (`coordinator/runtime`) loads the partition, writes the changes that requests make, and undoes them if the write
-//! fails. The response to a change is sent when its records are committed. JoinGroup and SyncGroup wait for other
-//! members; they are answered even if the client has closed its connection.
+//! A broker coordinates the groups of each partition of `__consumer_offsets` that it leads. The
+//! runtime (`coordinator/runtime`) loads the partition, writes the changes that requests make, and
+//! undoes them if the write fails. The response to a change is sent when its records are committed.
+//! JoinGroup and SyncGroup wait for other members; they are answered even if the client has closed
+//! its connection.
 //!
 //! | file | contents |
 //! |---|---|
@@ -166,8 +167,8 @@ pub enum Timer {
 /// What a member must do in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Wait {
-    /// Send any request. In a classic group also the end of a new member's waiting JoinGroup, and of a member id that
-    /// nobody has joined with.
+    /// Send any request. In a classic group also the end of a new member's waiting JoinGroup, and
+    /// of a member id that nobody has joined with.
     Session,
     /// Give up partitions.
     Revocation,
@@ -266,8 +267,8 @@ impl GroupCoordinator {
 
     /// `changed`: topics that are new or have changed; in the first call, all topics. `gone`:
     /// deleted topics, whose offsets are deleted. Commits to unknown topics are refused with
-    /// UNKNOWN_TOPIC_OR_PARTITION. Before the first call every topic counts as known, and `__consumer_offsets` has the
-    /// configured number of partitions.
+    /// UNKNOWN_TOPIC_OR_PARTITION. Before the first call every topic counts as known, and
+    /// `__consumer_offsets` has the configured number of partitions.
     pub fn topics_changed(
         &mut self,
         turn: &mut Turn<'_>,
@@ -446,7 +447,8 @@ impl Shared {
         }
     }
 
-    /// Notes that one partition has finished its part of a DeleteGroups request. The response is sent when all have.
+    /// Notes that one partition has finished its part of a DeleteGroups request. The response is
+    /// sent when all have.
     fn gathered_delete(
         &mut self,
         fx: &mut Effects,

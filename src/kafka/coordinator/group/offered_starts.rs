@@ -1,8 +1,9 @@
 //! Commits that take effect only if the group has no offset for the partition yet.
 //!
-//! tabmq's consumer offers the start of a new partition even if another member gets that partition. In a group of KIP-848,
-//! nothing keeps such a commit from arriving after that member's first progress, which it would undo. The consumer marks an
-//! offer with null metadata, which Kafka stores like an empty string.
+//! tabmq's consumer offers the start of a new partition even if another member gets that partition.
+//! In a group of KIP-848, nothing keeps such a commit from arriving after that member's first
+//! progress, which it would undo. The consumer marks an offer with null metadata, which Kafka
+//! stores like an empty string.
 
 use tabmq_base::types::{PartitionIndex, TopicId, TopicName};
 use tabmq_protocol::messages::OffsetCommitRequest;
@@ -10,8 +11,8 @@ use tabmq_protocol::messages::OffsetCommitRequest;
 use super::GroupCoordinator;
 use crate::partition_for;
 
-/// Removes the offers for partitions that have an offset, also in an open transaction. The response then lacks these
-/// partitions, so this is only for requests of tabmq's own clients.
+/// Removes the offers for partitions that have an offset, also in an open transaction. The response
+/// then lacks these partitions, so this is only for requests of tabmq's own clients.
 pub fn drop_late_offers(groups: &GroupCoordinator, request: &mut OffsetCommitRequest) {
     let group = request.group_id.as_str();
     let Some(shard) = groups.shard(partition_for(group, groups.offsets_partitions())) else {

@@ -1,20 +1,23 @@
 //! OffsetCommit 2-10, TxnOffsetCommit 0-6, OffsetFetch 1-10, OffsetDelete 0 (KIP-496).
 //!
-//! OffsetCommit is accepted from members of the current generation, and from simple consumers (generation -1, no member
-//! id) while the group has no members.
+//! OffsetCommit is accepted from members of the current generation, and from simple consumers
+//! (generation -1, no member id) while the group has no members.
 //! - 2-4: the request may have a retention time.
 //! - 6: leader epochs (KIP-320). 7: static members (KIP-345).
 //! - 9: GROUP_ID_NOT_FOUND for a group that does not exist, before it ILLEGAL_GENERATION (KIP-848).
 //! - 10: topics have ids in place of names.
 //!
-//! TxnOffsetCommit is an OffsetCommit that takes effect when its producer's transaction is committed. Before version 3 it
-//! does not name a member (KIP-447). From version 6 on topics have ids, and errors are those of OffsetCommit 10 (KIP-1319).
+//! TxnOffsetCommit is an OffsetCommit that takes effect when its producer's transaction is
+//! committed. Before version 3 it does not name a member (KIP-447). From version 6 on topics have
+//! ids, and errors are those of OffsetCommit 10 (KIP-1319).
 //!
 //! OffsetFetch returns committed offsets, or -1 for a partition without one.
-//! - 2: a request without topics asks for all partitions; errors are in the response, before it in each partition.
-//! - 7: with `require_stable` the response waits for commits that are not replicated yet, and a partition with an offset in an
-//!   open transaction gets UNSTABLE_OFFSET_COMMIT (KIP-447).
-//! - 8: several groups (KIP-709). 9: member id and epoch, only for the groups of KIP-848. 10: topics have ids.
+//! - 2: a request without topics asks for all partitions; errors are in the response, before it in
+//!   each partition.
+//! - 7: with `require_stable` the response waits for commits that are not replicated yet, and a
+//!   partition with an offset in an open transaction gets UNSTABLE_OFFSET_COMMIT (KIP-447).
+//! - 8: several groups (KIP-709). 9: member id and epoch, only for the groups of KIP-848. 10:
+//!   topics have ids.
 
 use crate::runtime::OpenTxn;
 use tabmq_base::sorted::SortedMap;
@@ -156,7 +159,8 @@ impl Shard {
         });
     }
 
-    /// Deletes a group's offsets. If the group has members, only offsets of topics to which none of them subscribes.
+    /// Deletes a group's offsets. If the group has members, only offsets of topics to which none of
+    /// them subscribes.
     pub(super) fn delete_offsets(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -249,7 +253,8 @@ impl Shard {
         }
         let id = request.member_id.as_str();
         if generation < 0 && id.is_empty() && request.group_instance_id.is_none() {
-            // The request is from a simple consumer, and the group has members. Older producers name no member.
+            // The request is from a simple consumer, and the group has members. Older producers
+            // name no member.
             return if in_transaction {
                 Ok(())
             } else {
@@ -334,8 +339,8 @@ impl Shard {
     }
 }
 
-/// Checks that the sender may commit offsets of a consumer group. A member may do so with an older epoch too, for partitions
-/// that it has had since then (KIP-1251).
+/// Checks that the sender may commit offsets of a consumer group. A member may do so with an older
+/// epoch too, for partitions that it has had since then (KIP-1251).
 fn member_may_commit(
     shared: &Shared,
     group: &ConsumerGroup,
@@ -396,7 +401,8 @@ impl Shared {
         })
     }
 
-    /// The error if the partition does not exist. `topic` is empty if the request has an id that no topic has.
+    /// The error if the partition does not exist. `topic` is empty if the request has an id that no
+    /// topic has.
     fn unknown(&self, version: i16, topic: &TopicName, partition: i32) -> Option<ErrorCode> {
         match version >= BY_ID && topic.as_str().is_empty() {
             true => Some(ErrorCode::UnknownTopicId),
@@ -404,8 +410,8 @@ impl Shared {
         }
     }
 
-    /// False for an offset of a deleted topic. It has no tombstone if the group had no coordinator at that time, if the write
-    /// failed, or if the offset was in an open transaction.
+    /// False for an offset of a deleted topic. It has no tombstone if the group had no coordinator
+    /// at that time, if the write failed, or if the offset was in an open transaction.
     pub(super) fn applies(&self, offset: &OffsetValue) -> bool {
         offset
             .topic_id
@@ -419,8 +425,8 @@ impl Shared {
             .map(|name| wire(name.as_str()).into())
     }
 
-    /// Gives the topics in a response to OffsetFetch their ids. A response to a request for all topics lacks them. Leaves out
-    /// deleted topics, which have none.
+    /// Gives the topics in a response to OffsetFetch their ids. A response to a request for all
+    /// topics lacks them. Leaves out deleted topics, which have none.
     pub(super) fn add_topic_ids(&self, group: &mut OffsetFetchResponseGroup) {
         group.topics.retain_mut(|topic| {
             if topic.topic_id.is_nil() && !topic.name.is_empty() {

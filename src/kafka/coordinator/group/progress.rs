@@ -1,4 +1,5 @@
-//! What the groups read and have committed, for `waitFor` and `drained`. `www/sdk/waits/progress.d.ts` describes the fields.
+//! What the groups read and have committed, for `waitFor` and `drained`.
+//! `www/sdk/waits/progress.d.ts` describes the fields.
 
 use serde::Serialize;
 
@@ -171,7 +172,8 @@ fn modern(name: &str, group: &ConsumerGroup, shared: &Shared) -> GroupProgress {
     progress
 }
 
-/// A group learns of a new topic that matches a member's pattern only at that member's next heartbeat.
+/// A group learns of a new topic that matches a member's pattern only at that member's next
+/// heartbeat.
 fn add_new_matches(member: &mut Member, shared: &mut Shared) {
     if let Some(pattern) = &member.pattern
         && let Ok(matches) = shared.matching_topics(pattern)

@@ -1,5 +1,5 @@
-//! A rebalance: the join phase (PreparingRebalance) and the sync phase (CompletingRebalance). Each ends when all
-//! members have sent their request, or by a timeout.
+//! A rebalance: the join phase (PreparingRebalance) and the sync phase (CompletingRebalance). Each
+//! ends when all members have sent their request, or by a timeout.
 
 use tabmq_base::coded;
 use tabmq_base::coded::Coded;
@@ -37,7 +37,8 @@ impl Shard {
 }
 
 impl ClassicGroup {
-    /// Starts a rebalance, or completes the join phase of the current one if all members have joined.
+    /// Starts a rebalance, or completes the join phase of the current one if all members have
+    /// joined.
     pub(super) fn rebalance_or_complete_join(&mut self, turn: &mut ShardTurn<'_>, reason: Coded) {
         match self.state() {
             State::PreparingRebalance => self.complete_join_if_all_joined(turn),
@@ -47,7 +48,8 @@ impl ClassicGroup {
         }
     }
 
-    /// Completes the join phase if all members have joined. The initial delay always runs to its end.
+    /// Completes the join phase if all members have joined. The initial delay always runs to its
+    /// end.
     pub(super) fn complete_join_if_all_joined(&mut self, turn: &mut ShardTurn<'_>) {
         let waiting =
             self.state() == State::PreparingRebalance && self.previous != Some(State::Empty);
@@ -81,8 +83,8 @@ impl ClassicGroup {
         }
     }
 
-    /// The initial delay gets another round if a member has joined in this one. All rounds together last at most the
-    /// rebalance timeout.
+    /// The initial delay gets another round if a member has joined in this one. All rounds together
+    /// last at most the rebalance timeout.
     fn join_phase_over(&mut self, turn: &mut ShardTurn<'_>) {
         if self.state() != State::PreparingRebalance {
             return;
@@ -104,7 +106,8 @@ impl ClassicGroup {
         }
     }
 
-    /// Ends the join phase. The next generation has the members that have joined, and all static members.
+    /// Ends the join phase. The next generation has the members that have joined, and all static
+    /// members.
     fn complete_join(&mut self, turn: &mut ShardTurn<'_>) {
         turn.cancel_timer(&self.join_timer());
         self.initial_delay = None;
@@ -119,7 +122,8 @@ impl ClassicGroup {
             self.cancel_session(turn, member);
         }
         if !self.elect_joined_leader() && self.size() > 0 {
-            // Only static members are left, and none has joined: wait until they join or their sessions end.
+            // Only static members are left, and none has joined: wait until they join or their
+            // sessions end.
             let timeout = self.rebalance_timeout();
             return self.set_join_timer(turn, timeout);
         }
@@ -216,7 +220,8 @@ impl ClassicGroup {
         let Some(member) = self.member_mut(id) else {
             return;
         };
-        // A waiting request shows that the client is alive, except for a new member: its client may be gone.
+        // A waiting request shows that the client is alive, except for a new member: its client may
+        // be gone.
         let waits = member.awaiting_join.is_some() || member.awaiting_sync.is_some();
         if waits && !member.is_new {
             return;
@@ -246,7 +251,8 @@ impl ClassicGroup {
         }
     }
 
-    /// Removes a member, and answers its waiting requests with an error that makes its client join again.
+    /// Removes a member, and answers its waiting requests with an error that makes its client join
+    /// again.
     pub(super) fn remove_waiting(&mut self, turn: &mut ShardTurn<'_>, id: &str) {
         self.cancel_session(turn, id);
         let Some(member) = self.remove(id) else {

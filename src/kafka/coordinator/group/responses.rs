@@ -69,7 +69,8 @@ pub(super) fn leave_result(identity: &MemberIdentity, error: Option<ErrorCode>) 
         .with_error_code(error.map_or(0, |error| error.code()))
 }
 
-/// Adapts a LeaveGroup response to its version. Before 3 there is one member, and its error is that of the response.
+/// Adapts a LeaveGroup response to its version. Before 3 there is one member, and its error is that
+/// of the response.
 pub(super) fn for_leave_version(
     mut response: LeaveGroupResponse,
     version: i16,
@@ -132,7 +133,8 @@ pub(super) fn commit_topic(
         .with_partitions(partitions)
 }
 
-/// One group's part of an OffsetFetch response, with an error. In version 1 only the partitions have an error code.
+/// One group's part of an OffsetFetch response, with an error. In version 1 only the partitions
+/// have an error code.
 pub(super) fn fetch_error(
     version: i16,
     request: &OffsetFetchRequestGroup,

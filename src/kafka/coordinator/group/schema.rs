@@ -1,6 +1,6 @@
-//! The records of `__consumer_offsets`, in the schemas of Kafka's `group-coordinator` module, so that Kafka's tools can
-//! read them. A key begins with its type, a value with its version, each as an int16. The fields are in
-//! `protocol/messages/coordinator.rs`.
+//! The records of `__consumer_offsets`, in the schemas of Kafka's `group-coordinator` module, so
+//! that Kafka's tools can read them. A key begins with its type, a value with its version, each as
+//! an int16. The fields are in `protocol/messages/coordinator.rs`.
 //!
 //! | type | key | value | content |
 //! |---|---|---|---|
@@ -188,7 +188,8 @@ impl GroupRecord {
         }
     }
 
-    /// Decodes a record. `None` if it is malformed or of a kind that this coordinator does not know.
+    /// Decodes a record. `None` if it is malformed or of a kind that this coordinator does not
+    /// know.
     pub fn decode(key: &Bytes, value: Option<&Bytes>) -> Option<GroupRecord> {
         let kind = i16::from_be_bytes(*key.first_chunk()?);
         match kind {
@@ -499,7 +500,8 @@ fn decode_subscriber(value: ConsumerGroupMemberMetadataValue) -> Subscriber {
         pattern: owned(value.subscribed_topic_regex),
         rebalance_timeout_ms: value.rebalance_timeout_ms,
         assignor: owned(value.server_assignor),
-        // Earlier versions of tabmq left the field out instead of writing null. Its default has no protocols.
+        // Earlier versions of tabmq left the field out instead of writing null. Its default has no
+        // protocols.
         classic: value
             .classic_member_metadata
             .filter(|classic| !classic.supported_protocols.is_empty())

@@ -1,9 +1,10 @@
-//! One partition of `__consumer_offsets`: the state in its log, and the classic groups with their members. Consumer groups
-//! have no other state than that in the log.
+//! One partition of `__consumer_offsets`: the state in its log, and the classic groups with their
+//! members. Consumer groups have no other state than that in the log.
 //!
-//! Only records change the hard state (`hard_state.rs`). As in Kafka, members' waiting requests and timers are in
-//! memory only. When another broker takes over, it restores each group from its last record. If a write fails, the
-//! runtime undoes it in the hard state, and `undone` adapts the group.
+//! Only records change the hard state (`hard_state.rs`). As in Kafka, members' waiting requests and
+//! timers are in memory only. When another broker takes over, it restores each group from its last
+//! record. If a write fails, the runtime undoes it in the hard state, and `undone` adapts the
+//! group.
 
 use bytes::Bytes;
 

@@ -1,7 +1,9 @@
-//! ShareGroupHeartbeat 1 and ShareGroupDescribe 1 (KIP-932): the members of share groups. Which records each gets is not the
-//! group coordinator's concern: the leader of a partition gives them out (`tabmq_share`).
+//! ShareGroupHeartbeat 1 and ShareGroupDescribe 1 (KIP-932): the members of share groups. Which
+//! records each gets is not the group coordinator's concern: the leader of a partition gives them
+//! out (`tabmq_share`).
 //!
-//! The request's member epoch says what the member wants: 0 to join, -1 to leave; any other epoch is the member's own.
+//! The request's member epoch says what the member wants: 0 to join, -1 to leave; any other epoch
+//! is the member's own.
 
 use std::rc::Rc;
 
@@ -201,7 +203,8 @@ impl Shard {
 }
 
 impl Draft {
-    /// The epoch must be the member's or the one before, because the response with the new epoch may have been lost.
+    /// The epoch must be the member's or the one before, because the response with the new epoch
+    /// may have been lost.
     fn check_share_epoch(&self, id: &str, epoch: i32) -> Result<(), Refused> {
         let current = self.group.current(id);
         let message = match epoch {
@@ -228,8 +231,8 @@ impl GroupCoordinator {
         self.partition_of(name).map(drop)
     }
 
-    /// The epoch of a share group without members; `None` if there is no group of this name. The error if there is another
-    /// one, or if this broker does not coordinate it.
+    /// The epoch of a share group without members; `None` if there is no group of this name. The
+    /// error if there is another one, or if this broker does not coordinate it.
     pub fn idle_share_group(&self, name: &str) -> Result<Option<i32>, (ErrorCode, String)> {
         if name.is_empty() || !fits_schema(name) {
             return refused(ErrorCode::InvalidGroupId, "");
@@ -251,7 +254,8 @@ impl GroupCoordinator {
         }
     }
 
-    /// Raises the epoch of a share group, or creates the group. `answers`: for success and for a failed write.
+    /// Raises the epoch of a share group, or creates the group. `answers`: for success and for a
+    /// failed write.
     pub fn raise_share_group(
         &mut self,
         turn: &mut Turn<'_>,

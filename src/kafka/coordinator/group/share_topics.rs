@@ -1,5 +1,6 @@
-//! The size of each topic when a share group first subscribed to it. `share.auto.offset.reset` applies only to those
-//! partitions. One that is added later is read from its beginning, since all its records came after the group (KAFKA-20742).
+//! The size of each topic when a share group first subscribed to it. `share.auto.offset.reset`
+//! applies only to those partitions. One that is added later is read from its beginning, since all
+//! its records came after the group (KAFKA-20742).
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{LogId, TopicId};
@@ -56,8 +57,8 @@ impl Draft {
 }
 
 impl GroupCoordinator {
-    /// True if the partition was added after the share group first subscribed to its topic. False if this broker does not
-    /// coordinate the group.
+    /// True if the partition was added after the share group first subscribed to its topic. False
+    /// if this broker does not coordinate the group.
     pub fn was_added(&self, name: &str, log: LogId) -> bool {
         let group = self
             .partition_of(name)

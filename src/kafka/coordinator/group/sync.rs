@@ -1,8 +1,9 @@
-//! SyncGroup 0-5: the leader sends the assignment of the generation, and each member gets its own part. The responses
-//! wait until the assignment is committed.
+//! SyncGroup 0-5: the leader sends the assignment of the generation, and each member gets its own
+//! part. The responses wait until the assignment is committed.
 //!
 //! - 3: static members (KIP-345).
-//! - 5: the request names the protocol type and protocol, which must be those of the group (KIP-559).
+//! - 5: the request names the protocol type and protocol, which must be those of the group
+//!   (KIP-559).
 
 use bytes::Bytes;
 
@@ -85,7 +86,8 @@ impl ClassicGroup {
                     .member_mut(id)
                     .and_then(|member| member.awaiting_sync.replace(waiter));
                 if let Some(older) = older {
-                    // The client has given up its earlier request, but the connection still needs a response to it.
+                    // The client has given up its earlier request, but the connection still needs a
+                    // response to it.
                     turn.reply(older.token, sync_error(ErrorCode::RebalanceInProgress));
                 }
                 if self.is_leader(id) {
@@ -111,7 +113,8 @@ impl ClassicGroup {
         });
     }
 
-    /// The assignment is committed, or its write has failed. It is ignored if another rebalance has begun meanwhile.
+    /// The assignment is committed, or its write has failed. It is ignored if another rebalance has
+    /// begun meanwhile.
     fn assignment_written(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -153,7 +156,8 @@ impl ClassicGroup {
         );
     }
 
-    /// Removes all assignments, and answers waiting SyncGroup requests with `error`, so that the members join again.
+    /// Removes all assignments, and answers waiting SyncGroup requests with `error`, so that the
+    /// members join again.
     pub(super) fn drop_assignments(&mut self, turn: &mut ShardTurn<'_>, error: ErrorCode) {
         let mut told = Vec::new();
         for member in self.members_mut() {

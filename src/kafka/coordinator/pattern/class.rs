@@ -1,7 +1,8 @@
 //! Sets of characters.
 //!
-//! `unicode.txt` has the classes of Unicode 6.0, which RE2/J knows. `tests/vectors/patterns/Generate.java` writes it.
-//! Each line has a name and pairs of numbers in base 36:
+//! `unicode.txt` has the classes of Unicode 6.0, which RE2/J knows.
+//! `tests/vectors/patterns/Generate.java` writes it. Each line has a name and pairs of numbers in
+//! base 36:
 //!
 //! ```text
 //! Greek gap length ...    ranges; each gap counts from the end of the previous range
@@ -40,7 +41,8 @@ pub(super) struct Class {
 }
 
 impl Class {
-    /// `cases`: a character and then its other cases. No class contains the end of a name, which has none.
+    /// `cases`: a character and then its other cases. No class contains the end of a name, which
+    /// has none.
     pub(super) fn contains(&self, cases: &[u32]) -> bool {
         let Some(own) = cases.get(..1) else {
             return false;

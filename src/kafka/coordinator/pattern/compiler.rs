@@ -1,5 +1,5 @@
-//! Translates a pattern into a program, in one pass. The operand of a repetition and the current alternative are always
-//! at the end of the program, from where they are taken and written again.
+//! Translates a pattern into a program, in one pass. The operand of a repetition and the current
+//! alternative are always at the end of the program, from where they are taken and written again.
 
 use super::class::{Class, Member};
 use super::syntax::{Count, Flags, Scanner};
@@ -167,7 +167,8 @@ impl Compiler<'_> {
         if min > 0 && max.is_none() {
             return self.emit(&[Instruction::Fork(-length)]);
         }
-        // Each optional copy can skip all the rest, so that a name takes one thread through the copies.
+        // Each optional copy can skip all the rest, so that a name takes one thread through the
+        // copies.
         for left in (1..=max.map_or(1, |max| max - min) as i32).rev() {
             self.emit(&[Instruction::Fork(
                 left * (length + 1) + i32::from(max.is_none()),

@@ -1,5 +1,6 @@
-//! The regular expressions of subscriptions (KIP-848) and of ListTransactions (KIP-1152). They have the syntax of RE2/J,
-//! as in Kafka, and match whole names. One difference: `(?i)\p{Ll}` takes all capital letters, and in RE2/J only a few.
+//! The regular expressions of subscriptions (KIP-848) and of ListTransactions (KIP-1152). They have
+//! the syntax of RE2/J, as in Kafka, and match whole names. One difference: `(?i)\p{Ll}` takes all
+//! capital letters, and in RE2/J only a few.
 //!
 //! | file | contents |
 //! |---|---|
@@ -7,8 +8,9 @@
 //! | `syntax` | reads escapes, classes, flags and repeat counts |
 //! | `class` | sets of characters, Unicode's classes and case folding |
 //!
-//! Nothing recurses, so nesting needs no limit of its own. Matching builds a deterministic automaton as far as the names
-//! need it. Known transitions cost one look-up for each character; all other work counts towards `STEPS_MAX`.
+//! Nothing recurses, so nesting needs no limit of its own. Matching builds a deterministic
+//! automaton as far as the names need it. Known transitions cost one look-up for each character;
+//! all other work counts towards `STEPS_MAX`.
 
 mod class;
 mod compiler;
@@ -22,14 +24,17 @@ use class::{Class, Folds};
 
 /// The longest pattern, in bytes: the longest text in a group's records.
 const PATTERN_BYTES_MAX: usize = i16::MAX as usize;
-/// The largest program. A literal is one instruction, and a repeat count multiplies those of its operand.
+/// The largest program. A literal is one instruction, and a repeat count multiplies those of its
+/// operand.
 const INSTRUCTIONS_MAX: usize = 100_000;
-/// The most work for compiling a pattern and matching it with all names. A step copies or follows one instruction.
+/// The most work for compiling a pattern and matching it with all names. A step copies or follows
+/// one instruction.
 const STEPS_MAX: usize = 10_000_000;
 /// The steps that count for storing a transition.
 const TRANSITION_STEPS: usize = 32;
 
-/// Why a pattern is refused. Errors of syntax have RE2/J's descriptions, which Kafka passes on to clients.
+/// Why a pattern is refused. Errors of syntax have RE2/J's descriptions, which Kafka passes on to
+/// clients.
 pub(super) type Invalid = &'static str;
 
 const TOO_LONG: Invalid = "it is longer than the limit of 32767 bytes";
@@ -115,7 +120,8 @@ pub(super) struct Matcher {
     steps: Steps,
     states: Vec<State>,
     numbers: SortedMap<State, usize>,
-    /// The next state by state and character. `None` is the end of the name; its state has a thread if the name matches.
+    /// The next state by state and character. `None` is the end of the name; its state has a thread
+    /// if the name matches.
     transitions: SortedMap<(usize, Option<char>), usize>,
     /// For each instruction, the number of the last transition that has followed it.
     followed: Vec<usize>,
@@ -181,7 +187,8 @@ impl Matcher {
             .map(|character| self.folds.cases(character))
             .unwrap_or_default();
         let mut next = Vec::new();
-        // `threads` is a stack. Reversed, it keeps the threads in order, so that equal states look the same.
+        // `threads` is a stack. Reversed, it keeps the threads in order, so that equal states look
+        // the same.
         threads.reverse();
         while let Some(at) = threads.pop() {
             self.steps.spend(1)?;

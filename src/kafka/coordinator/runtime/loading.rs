@@ -1,5 +1,5 @@
-//! Connects a coordinator with the log of its topic: loads partitions from their start after an election, and appends the
-//! coordinator's writes.
+//! Connects a coordinator with the log of its topic: loads partitions from their start after an
+//! election, and appends the coordinator's writes.
 
 use bytes::Bytes;
 
@@ -21,8 +21,8 @@ pub trait Log {
     /// The log start offset and the high watermark of a partition.
     fn bounds(&self, partition: PartitionIndex) -> (Offset, Offset);
 
-    /// Reads whole batches from an offset on, at least one if there is one. `None` if storage must read them first; then
-    /// `Coordinator::read_done` gets them.
+    /// Reads whole batches from an offset on, at least one if there is one. `None` if storage must
+    /// read them first; then `Coordinator::read_done` gets them.
     fn read(
         &mut self,
         turn: &mut Turn<'_>,
@@ -49,7 +49,8 @@ pub trait Coordinator {
     /// This broker is no longer leader of a partition.
     fn resigned(&mut self, turn: &mut Turn<'_>, partition: PartitionIndex);
 
-    /// This broker is still leader of a partition, but a storage failure has removed the records from `end` on.
+    /// This broker is still leader of a partition, but a storage failure has removed the records
+    /// from `end` on.
     fn cut_back(
         &mut self,
         turn: &mut Turn<'_>,
@@ -74,7 +75,8 @@ pub trait Coordinator {
     /// The high watermark of a partition has moved. Sends the responses that waited for it.
     fn committed(&mut self, turn: &mut Turn<'_>, partition: PartitionIndex, high_watermark: Offset);
 
-    /// A marker has ended a producer's transaction in a partition. `end`: the offset after the marker.
+    /// A marker has ended a producer's transaction in a partition. `end`: the offset after the
+    /// marker.
     fn marker_appended(
         &mut self,
         turn: &mut Turn<'_>,
@@ -96,8 +98,8 @@ pub trait Coordinator {
     /// This broker was frozen for `late`: all timers get that much more time.
     fn time_jumped(&mut self, late: Duration);
 
-    /// While suspended, the coordinator answers requests with COORDINATOR_LOAD_IN_PROGRESS: another broker may be the
-    /// coordinator by now, and this one's state may be out of date.
+    /// While suspended, the coordinator answers requests with COORDINATOR_LOAD_IN_PROGRESS: another
+    /// broker may be the coordinator by now, and this one's state may be out of date.
     fn set_suspended(&mut self, suspended: bool);
 }
 
@@ -147,7 +149,8 @@ impl<S: Shard> Coordinator for Runtime<S> {
         if self.is_active(partition) {
             return self.lost(turn, partition, end, ErrorCode::KafkaStorageError);
         }
-        // While loading, it is unknown which records came from the lost part, so the partition is loaded again.
+        // While loading, it is unknown which records came from the lost part, so the partition is
+        // loaded again.
         self.on_resigned(turn, partition);
         self.elected(turn, partition, epoch, log);
     }

@@ -1,18 +1,21 @@
-//! What every coordinator needs: loading the partitions of its internal topic, writing to them, and giving them up.
+//! What every coordinator needs: loading the partitions of its internal topic, writing to them, and
+//! giving them up.
 //!
-//! A coordinator keeps its state in an internal topic. The broker that leads a partition of that topic holds the
-//! partition's state as a `Shard`. The runtime does everything else:
+//! A coordinator keeps its state in an internal topic. The broker that leads a partition of that
+//! topic holds the partition's state as a `Shard`. The runtime does everything else:
 //!
 //! | file | contents |
 //! |---|---|
 //! | `partition` | one shard and its writes in flight: each is replayed at once, and later committed or undone |
 //! | `loading` | loading a partition from its log after an election; appending writes |
 //!
-//! A shard changes its hard state only in `replay`, both for records that it writes and for records loaded from the
-//! log. `replay` returns a value that undoes it, so every failed write is undone in the same way. The rest of a shard's
-//! state (waiting requests, timers) is lost with the leadership.
+//! A shard changes its hard state only in `replay`, both for records that it writes and for records
+//! loaded from the log. `replay` returns a value that undoes it, so every failed write is undone in
+//! the same way. The rest of a shard's state (waiting requests, timers) is lost with the
+//! leadership.
 //!
-//! To add a coordinator, write a `Shard` in its own folder, and add a line to `broker/coordinators.rs`.
+//! To add a coordinator, write a `Shard` in its own folder, and add a line to
+//! `broker/coordinators.rs`.
 
 mod loading;
 mod partition;
@@ -36,8 +39,8 @@ pub use loading::{Coordinator, Log};
 use loading::Load;
 use partition::Partition;
 
-/// The partition of an internal topic that has the state of `key`, as in Kafka: Java's `String.hashCode`, without its
-/// sign, modulo `partitions`.
+/// The partition of an internal topic that has the state of `key`, as in Kafka: Java's
+/// `String.hashCode`, without its sign, modulo `partitions`.
 pub fn partition_for(key: &str, partitions: usize) -> PartitionIndex {
     let hash = key.encode_utf16().fold(0i32, |hash, unit| {
         hash.wrapping_mul(31).wrapping_add(unit.into())
@@ -47,7 +50,8 @@ pub fn partition_for(key: &str, partitions: usize) -> PartitionIndex {
 
 /// The state of one partition of a coordinator's topic.
 pub trait Shard: Default + 'static {
-    /// State that all shards of the coordinator share: settings, random numbers, the cluster's topics.
+    /// State that all shards of the coordinator share: settings, random numbers, the cluster's
+    /// topics.
     type Shared: Clone;
     /// A record of the topic.
     type Record: Clone;
@@ -65,14 +69,15 @@ pub trait Shard: Default + 'static {
     /// Encodes the key and the value of a record.
     fn encode(record: &Self::Record) -> (Bytes, Option<Bytes>);
 
-    /// Applies a record to the hard state, and returns the argument for `undo`. Nothing else changes the hard state.
+    /// Applies a record to the hard state, and returns the argument for `undo`. Nothing else
+    /// changes the hard state.
     fn replay(&mut self, record: &Self::Record) -> Self::Undo;
 
     /// Restores the hard state from before a replay. All later replays have been undone before.
     fn undo(&mut self, undo: Self::Undo);
 
-    /// Like `replay`, but the record belongs to the open transaction of `producer`: it takes effect in `end_transaction`.
-    /// Only for shards that write in transactions.
+    /// Like `replay`, but the record belongs to the open transaction of `producer`: it takes effect
+    /// in `end_transaction`. Only for shards that write in transactions.
     fn replay_in_transaction(&mut self, record: &Self::Record, producer: ProducerId) -> Self::Undo {
         let _ = producer;
         self.replay(record)
@@ -95,21 +100,23 @@ pub trait Shard: Default + 'static {
     /// A record that this shard wrote is committed.
     fn committed(&mut self, turn: &mut ShardTurn<'_, Self>, record: &Self::Record);
 
-    /// The write of a record has failed, and the hard state no longer has it. Called before the callbacks that wait for the
-    /// write.
+    /// The write of a record has failed, and the hard state no longer has it. Called before the
+    /// callbacks that wait for the write.
     fn undone(&mut self, turn: &mut ShardTurn<'_, Self>, record: &Self::Record, error: ErrorCode);
 
-    /// This broker is no longer leader of the partition. The shard must answer the requests that it holds; then it is
-    /// dropped.
+    /// This broker is no longer leader of the partition. The shard must answer the requests that it
+    /// holds; then it is dropped.
     fn resigned(&mut self, turn: &mut ShardTurn<'_, Self>);
 
     /// A timer is due.
     fn due(&mut self, turn: &mut ShardTurn<'_, Self>, timer: Self::Timer);
 }
 
-/// Runs when a write is committed or has failed. After REQUEST_TIMED_OUT the write may still be committed.
+/// Runs when a write is committed or has failed. After REQUEST_TIMED_OUT the write may still be
+/// committed.
 type Then<S> = Box<dyn AfterWrite<S>>;
-/// Reads the committed state when all earlier writes have ended. The error is that of the last write, if it failed.
+/// Reads the committed state when all earlier writes have ended. The error is that of the last
+/// write, if it failed.
 type StableRead<S> = Box<dyn WhenStable<S>>;
 
 // The Lab copies whole brokers to go back in time, so the callbacks that wait can be copied, too.
@@ -158,8 +165,9 @@ pub struct OpenTxn {
     pub producer: ProducerId,
     /// Its epoch.
     pub epoch: ProducerEpoch,
-    /// The end of the partition's log when the transaction coordinator verified the partition; `None` if the producer's
-    /// transaction was open there already. If a marker has ended the transaction since, the write fails.
+    /// The end of the partition's log when the transaction coordinator verified the partition;
+    /// `None` if the producer's transaction was open there already. If a marker has ended the
+    /// transaction since, the write fails.
     pub verified: Option<Offset>,
 }
 
@@ -215,8 +223,9 @@ impl<'a, S: Shard> ShardTurn<'a, S> {
         self.writes.is_empty()
     }
 
-    /// Runs `then` when the writes of this turn are committed or have failed. A turn without writes has seen those of
-    /// earlier turns, which may still be lost. So it waits for these, as in Kafka.
+    /// Runs `then` when the writes of this turn are committed or have failed. A turn without writes
+    /// has seen those of earlier turns, which may still be lost. So it waits for these, as in
+    /// Kafka.
     pub fn then(
         &mut self,
         then: impl FnOnce(&mut S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + Clone + 'static,
@@ -267,7 +276,8 @@ pub struct PendingWrite {
     pub id: WriteId,
     /// The partition of the coordinator's topic.
     pub partition: PartitionIndex,
-    /// The leader epoch of the write. In any other epoch the append must fail with NOT_LEADER_OR_FOLLOWER.
+    /// The leader epoch of the write. In any other epoch the append must fail with
+    /// NOT_LEADER_OR_FOLLOWER.
     pub epoch: LeaderEpoch,
     /// Timestamp of the records, in ms since the Unix epoch.
     pub timestamp: i64,
@@ -306,7 +316,8 @@ pub struct Runtime<S: Shard> {
     /// Writes that are not appended yet.
     outbox: VecDeque<PendingWrite>,
     last_write: u64,
-    /// Until this time nothing is appended, while this is the number of the last write: see `linger`.
+    /// Until this time nothing is appended, while this is the number of the last write: see
+    /// `linger`.
     lingers: Option<(Instant, u64)>,
     suspended: bool,
 }
@@ -326,8 +337,8 @@ impl<S: Shard> Runtime<S> {
         }
     }
 
-    /// This broker has become leader of a partition. `load` must get all its batches next. Ignored unless the epoch is
-    /// newer.
+    /// This broker has become leader of a partition. `load` must get all its batches next. Ignored
+    /// unless the epoch is newer.
     pub fn on_leader(
         &mut self,
         turn: &mut Turn<'_>,
@@ -356,8 +367,8 @@ impl<S: Shard> Runtime<S> {
         }
     }
 
-    /// `load` has got the whole log. Requests are served once the high watermark has reached its end, because a
-    /// coordinator must not answer with state that could still be lost.
+    /// `load` has got the whole log. Requests are served once the high watermark has reached its
+    /// end, because a coordinator must not answer with state that could still be lost.
     pub fn loaded(
         &mut self,
         turn: &mut Turn<'_>,
@@ -377,8 +388,8 @@ impl<S: Shard> Runtime<S> {
         }
     }
 
-    /// This broker is no longer leader of a partition. Answers waiting requests, and runs callbacks with
-    /// NOT_LEADER_OR_FOLLOWER.
+    /// This broker is no longer leader of a partition. Answers waiting requests, and runs callbacks
+    /// with NOT_LEADER_OR_FOLLOWER.
     pub fn on_resigned(&mut self, turn: &mut Turn<'_>, partition: PartitionIndex) {
         self.loads.remove(&partition);
         if let Some(mut known) = self.partitions.remove(&partition) {
@@ -401,7 +412,8 @@ impl<S: Shard> Runtime<S> {
             .is_some_and(Partition::is_active)
     }
 
-    /// The error if `partition` can't serve requests: another broker leads it, or it is not loaded yet.
+    /// The error if `partition` can't serve requests: another broker leads it, or it is not loaded
+    /// yet.
     pub fn check_serves(&self, partition: PartitionIndex) -> Result<(), ErrorCode> {
         match self.partitions.get(&partition) {
             None => Err(ErrorCode::NotCoordinator),
@@ -431,8 +443,9 @@ impl<S: Shard> Runtime<S> {
         });
     }
 
-    /// If the last write is the only one that is not appended yet, it waits for the next one, until `until` at the latest.
-    /// Followers then replicate both at once, and the next one need not wait for its turn.
+    /// If the last write is the only one that is not appended yet, it waits for the next one, until
+    /// `until` at the latest. Followers then replicate both at once, and the next one need not wait
+    /// for its turn.
     pub(crate) fn linger(&mut self, until: Instant) {
         self.lingers = (self.outbox.len() == 1).then_some((until, self.last_write));
     }
@@ -470,7 +483,8 @@ impl<S: Shard> Runtime<S> {
         self.outbox.drain(..).collect()
     }
 
-    /// The result of appending a write: its end offset (exclusive), or an error, which undoes the write.
+    /// The result of appending a write: its end offset (exclusive), or an error, which undoes the
+    /// write.
     pub fn appended(
         &mut self,
         turn: &mut Turn<'_>,
@@ -482,7 +496,8 @@ impl<S: Shard> Runtime<S> {
         });
     }
 
-    /// A storage failure has removed the records from `from` on, in the same epoch. Their writes have failed.
+    /// A storage failure has removed the records from `from` on, in the same epoch. Their writes
+    /// have failed.
     pub fn lost(
         &mut self,
         turn: &mut Turn<'_>,

@@ -1,4 +1,5 @@
-//! One partition of a coordinator's topic that this broker leads: its shard, and the shard's writes in flight.
+//! One partition of a coordinator's topic that this broker leads: its shard, and the shard's writes
+//! in flight.
 //!
 //! ```text
 //! from      on                                                          to
@@ -8,9 +9,10 @@
 //! any       this broker resigns                                         (gone)
 //! ```
 //!
-//! A write is replayed before it is appended, so that the next request sees its effect. If a write fails, it and all
-//! later ones are undone, and the later ones that have not failed are replayed. The committed state is read in the same
-//! way: all writes in flight are undone for the time of the read.
+//! A write is replayed before it is appended, so that the next request sees its effect. If a write
+//! fails, it and all later ones are undone, and the later ones that have not failed are replayed.
+//! The committed state is read in the same way: all writes in flight are undone for the time of the
+//! read.
 
 use std::collections::VecDeque;
 
@@ -154,8 +156,8 @@ impl<S: Shard> Partition<S> {
         &mut self.shard
     }
 
-    /// Replays whole batches of the log. Skips a batch that can't be decoded, as Kafka's loader skips unknown records:
-    /// otherwise the partition could never serve requests.
+    /// Replays whole batches of the log. Skips a batch that can't be decoded, as Kafka's loader
+    /// skips unknown records: otherwise the partition could never serve requests.
     pub(super) fn load(&mut self, bytes: &Bytes) {
         let Phase::Loading { end } = &mut self.phase else {
             return;
@@ -301,8 +303,8 @@ impl<S: Shard> Partition<S> {
                     return;
                 };
                 write.end = Some(end);
-                // This part knows of everything that is appended to the partition. So an earlier write whose end is above this
-                // one's base offset was removed by a storage failure.
+                // This part knows of everything that is appended to the partition. So an earlier
+                // write whose end is above this one's base offset was removed by a storage failure.
                 let base = end.plus(-write.content.offsets());
                 let overwritten = |write: &Write<S>| {
                     write.number != number && write.end.is_some_and(|end| end > base)
@@ -350,7 +352,8 @@ impl<S: Shard> Partition<S> {
         }
     }
 
-    /// Runs the callbacks of a write that takes too long. It stays in flight, because it may still be committed.
+    /// Runs the callbacks of a write that takes too long. It stays in flight, because it may still
+    /// be committed.
     pub(super) fn timed_out(&mut self, turn: &mut ShardTurn<'_, S>, number: u64) {
         let Some(write) = self
             .in_flight
@@ -392,7 +395,8 @@ impl<S: Shard> Partition<S> {
         result
     }
 
-    /// Reads the committed state once the writes in flight have ended. If there are none, reads it at once.
+    /// Reads the committed state once the writes in flight have ended. If there are none, reads it
+    /// at once.
     pub(super) fn read_stable(&mut self, turn: &mut ShardTurn<'_, S>, read: StableRead<S>) {
         let Some(last) = self.in_flight.back_mut() else {
             return read(&self.shard, turn, Ok(()));
@@ -416,7 +420,8 @@ impl<S: Shard> Partition<S> {
     }
 }
 
-/// The error of another request's write, such as INVALID_PRODUCER_EPOCH, says nothing about this request: it may try again.
+/// The error of another request's write, such as INVALID_PRODUCER_EPOCH, says nothing about this
+/// request: it may try again.
 fn after_anothers_write<S: Shard>(then: Then<S>) -> Then<S> {
     Box::new(
         move |shard: &mut S, turn: &mut ShardTurn<'_, S>, written: Result<(), ErrorCode>| {

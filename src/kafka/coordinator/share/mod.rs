@@ -1,8 +1,10 @@
-//! The share coordinator (KIP-932): how far each share group is in each partition, kept on `__share_group_state`.
+//! The share coordinator (KIP-932): how far each share group is in each partition, kept on
+//! `__share_group_state`.
 //!
-//! The leader of a partition gives its records to the members of share groups (`tabmq_share`). It reads the group's state
-//! here when the group begins to read the partition, and writes it after each change. The state of a partition that no
-//! group has read yet is empty. A leader that reads the state fences the leaders before it: they can no longer write.
+//! The leader of a partition gives its records to the members of share groups (`tabmq_share`). It
+//! reads the group's state here when the group begins to read the partition, and writes it after
+//! each change. The state of a partition that no group has read yet is empty. A leader that reads
+//! the state fences the leaders before it: they can no longer write.
 //!
 //! | file | contents |
 //! |---|---|
@@ -62,7 +64,8 @@ impl fmt::Display for ShareKey {
 /// How far a share group is in a partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ShareState {
-    /// The group's epoch when its offset was last altered. A leader that has read an earlier state can't write.
+    /// The group's epoch when its offset was last altered. A leader that has read an earlier state
+    /// can't write.
     pub epoch: i32,
     /// A leader with an earlier epoch can't write.
     pub leader_epoch: i32,

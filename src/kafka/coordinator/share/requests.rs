@@ -1,6 +1,7 @@
-//! InitializeShareGroupState 0, ReadShareGroupState 0, WriteShareGroupState 0-1, DeleteShareGroupState 0 and
-//! ReadShareGroupStateSummary 0-1. As in Kafka, a partition's leader reads or writes the state of one partition. The other
-//! requests may name all partitions that have their state in one partition of the topic.
+//! InitializeShareGroupState 0, ReadShareGroupState 0, WriteShareGroupState 0-1,
+//! DeleteShareGroupState 0 and ReadShareGroupStateSummary 0-1. As in Kafka, a partition's leader
+//! reads or writes the state of one partition. The other requests may name all partitions that have
+//! their state in one partition of the topic.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{LogId, PartitionIndex, TopicId};

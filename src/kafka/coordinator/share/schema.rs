@@ -1,6 +1,7 @@
-//! The records of `__share_group_state`, in the schemas of Kafka's `share-coordinator` module: a `ShareSnapshotKey` (type 0)
-//! and a `ShareSnapshotValue` (version 0), which has the whole state. A null value is a tombstone. Kafka also writes
-//! `ShareUpdateValue`s (type 1) with a part of the state; this code does not.
+//! The records of `__share_group_state`, in the schemas of Kafka's `share-coordinator` module: a
+//! `ShareSnapshotKey` (type 0) and a `ShareSnapshotValue` (version 0), which has the whole state. A
+//! null value is a tombstone. Kafka also writes `ShareUpdateValue`s (type 1) with a part of the
+//! state; this code does not.
 
 use bytes::Bytes;
 

@@ -105,7 +105,8 @@ impl Shard {
         Ok(())
     }
 
-    /// Lets the group continue at another offset; -1: where a new group would begin. `epoch`: the group's.
+    /// Lets the group continue at another offset; -1: where a new group would begin. `epoch`: the
+    /// group's.
     pub(super) fn initialize(
         &self,
         turn: &mut ShardTurn<'_>,

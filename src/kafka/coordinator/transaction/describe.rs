@@ -1,5 +1,5 @@
-//! DescribeTransactions 0, ListTransactions 0-2 (KIP-664; from version 1 by duration, KIP-994; from version 2 by a regular
-//! expression for the transactional id, KIP-1152).
+//! DescribeTransactions 0, ListTransactions 0-2 (KIP-664; from version 1 by duration, KIP-994; from
+//! version 2 by a regular expression for the transactional id, KIP-1152).
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::Dated;

@@ -1,5 +1,5 @@
-//! The hosts of producers. If a producer is known to have ended with its host, its open transaction is aborted at once.
-//! Kafka has no such knowledge, and waits for the transaction's timeout.
+//! The hosts of producers. If a producer is known to have ended with its host, its open transaction
+//! is aborted at once. Kafka has no such knowledge, and waits for the transaction's timeout.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_effects::{Call, Turn};
@@ -21,7 +21,8 @@ pub trait ProducerHosts {
     /// The host of the producer that has this transactional id.
     fn host_of(&self, id: &str) -> Option<&str>;
 
-    /// Replaces the hosts that have ended for good. Their transactions are aborted, also those that are loaded later.
+    /// Replaces the hosts that have ended for good. Their transactions are aborted, also those that
+    /// are loaded later.
     fn set_ended_hosts(&mut self, turn: &mut Turn<'_>, hosts: SortedSet<String>);
 }
 

@@ -1,9 +1,10 @@
-//! The transaction coordinator (KIP-98, KIP-890): which transactions are open, which partitions each has, and how each
-//! ends. It keeps this on `__transaction_state`.
+//! The transaction coordinator (KIP-98, KIP-890): which transactions are open, which partitions
+//! each has, and how each ends. It keeps this on `__transaction_state`.
 //!
-//! A broker coordinates the transactional ids of each partition of `__transaction_state` that it leads. When a transaction
-//! ends, the coordinator first writes the decision. Then the broker writes a marker to each partition of the transaction
-//! (`MarkerOrder`), and reports it with `markers_written`.
+//! A broker coordinates the transactional ids of each partition of `__transaction_state` that it
+//! leads. When a transaction ends, the coordinator first writes the decision. Then the broker
+//! writes a marker to each partition of the transaction (`MarkerOrder`), and reports it with
+//! `markers_written`.
 //!
 //! | file | contents |
 //! |---|---|
@@ -42,7 +43,8 @@ pub use state::{Status, Transaction};
 
 /// The time before a failed attempt is repeated.
 const RETRY: Duration = Duration::from_millis(100);
-/// How long the record that completes a transaction waits for that of the next one. No client waits for it.
+/// How long the record that completes a transaction waits for that of the next one. No client waits
+/// for it.
 const COMPLETE_LINGER: Duration = Duration::from_millis(10);
 
 /// The coordinator of the transactional ids whose partition this broker leads.
@@ -83,7 +85,8 @@ pub enum Timer {
         /// The transactional id.
         id: String,
     },
-    /// All markers of a transaction are written, but the coordinator could not write that it is complete.
+    /// All markers of a transaction are written, but the coordinator could not write that it is
+    /// complete.
     Complete {
         /// The transactional id.
         id: String,
@@ -140,7 +143,8 @@ impl TransactionCoordinator {
         })
     }
 
-    /// Sets the numbers of partitions of `__transaction_state` and `__consumer_offsets`, once they exist.
+    /// Sets the numbers of partitions of `__transaction_state` and `__consumer_offsets`, once they
+    /// exist.
     pub fn set_partitions(&mut self, own: Option<usize>, offsets: Option<usize>) {
         let Shared {
             partitions,
@@ -202,8 +206,8 @@ impl TransactionCoordinator {
     }
 }
 
-/// True while the coordinator of a transactional id loads its partition, or waits for a producer id. It would answer
-/// InitProducerId with COORDINATOR_LOAD_IN_PROGRESS.
+/// True while the coordinator of a transactional id loads its partition, or waits for a producer
+/// id. It would answer InitProducerId with COORDINATOR_LOAD_IN_PROGRESS.
 pub fn is_getting_ready(coordinator: &TransactionCoordinator, id: &str) -> bool {
     match coordinator.partition_of(id) {
         Ok(_) => coordinator.wants_producer_id(),
@@ -212,8 +216,8 @@ pub fn is_getting_ready(coordinator: &TransactionCoordinator, id: &str) -> bool 
 }
 
 impl Shared {
-    /// Calls `decide` with a source of one new producer id. `None` if it needed one and there was none; then nothing may be
-    /// written.
+    /// Calls `decide` with a source of one new producer id. `None` if it needed one and there was
+    /// none; then nothing may be written.
     fn with_new_id<T>(
         &mut self,
         decide: impl FnOnce(Box<dyn FnOnce() -> ProducerId + '_>) -> T,
@@ -230,7 +234,8 @@ impl Shared {
     }
 }
 
-/// Aborts a producer's open transaction, as its timeout would. Does nothing unless this broker is its coordinator.
+/// Aborts a producer's open transaction, as its timeout would. Does nothing unless this broker is
+/// its coordinator.
 pub fn fence_producer(
     transactions: &mut TransactionCoordinator,
     turn: &mut Turn<'_>,

@@ -1,9 +1,11 @@
-//! InitProducerId 0-5 with a transactional id, AddPartitionsToTxn 0-5, AddOffsetsToTxn 0-4, EndTxn 0-5.
+//! InitProducerId 0-5 with a transactional id, AddPartitionsToTxn 0-5, AddOffsetsToTxn 0-4, EndTxn
+//! 0-5.
 //!
-//! - InitProducerId aborts a transaction that the last producer has left open, and fences that producer. The client gets
-//!   CONCURRENT_TRANSACTIONS and repeats the request. 3: the producer sends its current id and epoch (KIP-360).
-//! - AddPartitionsToTxn 4 and later come from partitions' leaders, for several transactions at once: they verify that a
-//!   partition belongs to the transaction, or add it (KIP-890).
+//! - InitProducerId aborts a transaction that the last producer has left open, and fences that
+//!   producer. The client gets CONCURRENT_TRANSACTIONS and repeats the request. 3: the producer
+//!   sends its current id and epoch (KIP-360).
+//! - AddPartitionsToTxn 4 and later come from partitions' leaders, for several transactions at
+//!   once: they verify that a partition belongs to the transaction, or add it (KIP-890).
 //! - EndTxn 5: the response has the producer id and epoch of the next transaction (KIP-890).
 //! - Below version 2 (4 for InitProducerId), PRODUCER_FENCED is INVALID_PRODUCER_EPOCH (KIP-588).
 
@@ -61,7 +63,8 @@ fn producer((id, epoch): (messages::ProducerId, i16)) -> Producer {
 }
 
 impl TransactionCoordinator {
-    /// Runs a request on the shard of its transactional id, or returns why this broker can't serve it.
+    /// Runs a request on the shard of its transactional id, or returns why this broker can't serve
+    /// it.
     fn on_transaction(
         &mut self,
         turn: &mut Turn<'_>,
@@ -199,8 +202,8 @@ impl Serve<EndTxnRequest, Call<'_>, ()> for TransactionCoordinator {
 }
 
 impl TransactionCoordinator {
-    /// Adds partitions to a producer's transaction. `then` runs when they are added, or were before. An error is returned
-    /// if the request is refused at once; then `then` does not run.
+    /// Adds partitions to a producer's transaction. `then` runs when they are added, or were
+    /// before. An error is returned if the request is refused at once; then `then` does not run.
     fn add(
         &mut self,
         turn: &mut Turn<'_>,
@@ -232,7 +235,8 @@ impl TransactionCoordinator {
         Ok(())
     }
 
-    /// Checks for a partition's leader that the partitions belong to the producer's open transaction.
+    /// Checks for a partition's leader that the partitions belong to the producer's open
+    /// transaction.
     fn verify(
         &mut self,
         id: &str,
@@ -243,7 +247,8 @@ impl TransactionCoordinator {
             return Err(ErrorCode::InvalidRequest);
         }
         let partition = self.partition_of(id)?;
-        // The next coordinator may not know of a partition whose write is in flight, and would write no marker to it.
+        // The next coordinator may not know of a partition whose write is in flight, and would
+        // write no marker to it.
         let committed = self
             .read(partition, |shard, _| shard.transactions.get(id).cloned())
             .flatten();
@@ -292,8 +297,9 @@ impl Serve<AddOffsetsToTxnRequest, Call<'_>, ()> for TransactionCoordinator {
 }
 
 impl TransactionCoordinator {
-    /// Serves AddPartitionsToTxn. `exists`: this broker's metadata has the partition. It refuses any other partition, even
-    /// if its leader asks: at the transaction's end it would take the partition for deleted, and write no marker.
+    /// Serves AddPartitionsToTxn. `exists`: this broker's metadata has the partition. It refuses
+    /// any other partition, even if its leader asks: at the transaction's end it would take the
+    /// partition for deleted, and write no marker.
     pub fn add_partitions(
         &mut self,
         request: AddPartitionsToTxnRequest,

@@ -1,5 +1,6 @@
-//! The records of `__transaction_state`, in the schemas of Kafka's `transaction-coordinator` module, so that Kafka's tools
-//! can read them. Keys and values each begin with their schema's version as an int16.
+//! The records of `__transaction_state`, in the schemas of Kafka's `transaction-coordinator`
+//! module, so that Kafka's tools can read them. Keys and values each begin with their schema's
+//! version as an int16.
 //!
 //! ```text
 //! TransactionLogKey 0      transactional id string
@@ -10,8 +11,8 @@
 //!                          10000 the producer's host string (not in Kafka)
 //! ```
 //!
-//! This code writes value 1, as Kafka does from `transaction.version` 1 on, and reads value 0 too. A null value is a
-//! tombstone.
+//! This code writes value 1, as Kafka does from `transaction.version` 1 on, and reads value 0 too.
+//! A null value is a tombstone.
 
 use bytes::Bytes;
 

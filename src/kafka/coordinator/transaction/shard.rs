@@ -1,5 +1,6 @@
-//! One partition of `__transaction_state`: the state of its transactional ids. A decided transaction's markers are ordered
-//! when the decision is committed, and again after each election, until `markers_written` reports them.
+//! One partition of `__transaction_state`: the state of its transactional ids. A decided
+//! transaction's markers are ordered when the decision is committed, and again after each election,
+//! until `markers_written` reports them.
 
 use bytes::Bytes;
 
@@ -20,9 +21,11 @@ pub struct Shard {
     pub(super) transactions: SortedMap<String, Transaction>,
     /// By transactional id, the host that its producer can't outlive.
     pub(super) hosts: SortedMap<String, String>,
-    /// Of each open transaction, the date of its start and the time of its timeout. A jump of the date does not move that.
+    /// Of each open transaction, the date of its start and the time of its timeout. A jump of the
+    /// date does not move that.
     timeouts: SortedMap<String, (i64, Instant)>,
-    /// An id does not age while the computer sleeps, because its expiry would fence a producer that has slept too.
+    /// An id does not age while the computer sleeps, because its expiry would fence a producer that
+    /// has slept too.
     skew_at_load: Skew,
 }
 
@@ -156,7 +159,8 @@ impl Shard {
             started_at: txn.started_at,
             timeout_ms: txn.timeout_ms.unsigned_abs(),
         });
-        // The retry of an earlier write would complete an older client's next transaction, which has the same epoch.
+        // The retry of an earlier write would complete an older client's next transaction, which
+        // has the same epoch.
         turn.cancel_timer(&Timer::Complete {
             id: id.to_owned(),
             producer: txn.next_producer(),

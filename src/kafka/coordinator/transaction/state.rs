@@ -1,5 +1,6 @@
-//! The state of a transactional id, and how requests change it (KIP-98, KIP-360, KIP-890; Kafka's `TransactionMetadata` and
-//! `TransactionCoordinator`). These functions compute the next state; the shard writes it.
+//! The state of a transactional id, and how requests change it (KIP-98, KIP-360, KIP-890; Kafka's
+//! `TransactionMetadata` and `TransactionCoordinator`). These functions compute the next state; the
+//! shard writes it.
 //!
 //! ```text
 //! Empty ──► Ongoing ──► PrepareCommit ──► CompleteCommit ──► Ongoing ...
@@ -82,7 +83,8 @@ pub struct Transaction {
     pub producer_id: ProducerId,
     /// Its epoch. A producer with a lower one is fenced.
     pub epoch: ProducerEpoch,
-    /// The epoch before, if a producer may repeat the request that changed it (KIP-360). It is not in the log.
+    /// The epoch before, if a producer may repeat the request that changed it (KIP-360). It is not
+    /// in the log.
     pub last_epoch: Option<ProducerEpoch>,
     /// The producer id of the last transaction, if it was another.
     pub previous_id: Option<ProducerId>,
@@ -110,7 +112,8 @@ pub(super) type Producer = (ProducerId, ProducerEpoch);
 pub(super) enum Init {
     /// The producer may begin.
     Ready(Transaction),
-    /// The last producer has left a transaction open. It is aborted first, and the request must be repeated.
+    /// The last producer has left a transaction open. It is aborted first, and the request must be
+    /// repeated.
     Aborts(Transaction),
 }
 
@@ -140,8 +143,8 @@ impl Transaction {
         }
     }
 
-    /// Handles InitProducerId. `expected`: the producer's current id and epoch, if it has any (KIP-360). `new_id` is called
-    /// when another producer id is needed.
+    /// Handles InitProducerId. `expected`: the producer's current id and epoch, if it has any
+    /// (KIP-360). `new_id` is called when another producer id is needed.
     pub(super) fn init(
         known: Option<&Transaction>,
         expected: Option<Producer>,
@@ -197,7 +200,8 @@ impl Transaction {
         }
     }
 
-    /// The state that aborts an open transaction whose producer is gone or too slow. Its producer is fenced.
+    /// The state that aborts an open transaction whose producer is gone or too slow. Its producer
+    /// is fenced.
     pub(super) fn fenced(&self, now: i64, new_id: impl FnOnce() -> ProducerId) -> Transaction {
         let status = if mutated(Mutation::FencingCommits) {
             Status::PrepareCommit
@@ -283,7 +287,8 @@ impl Transaction {
         match self.status {
             Status::Ongoing if repeats => Err(ErrorCode::ProducerFenced),
             Status::Ongoing => Ok(End::Write(self.prepared(prepare, version, now, new_id))),
-            // A producer that has not sent the first records yet may abort: the new epoch fences what is still under way.
+            // A producer that has not sent the first records yet may abort: the new epoch fences
+            // what is still under way.
             Status::Empty | Status::CompleteCommit | Status::CompleteAbort
                 if epoch_per_transaction && !repeats && !commit =>
             {
@@ -295,7 +300,8 @@ impl Transaction {
                 Ok(End::Write(begun.prepared(prepare, version, now, new_id)))
             }
             status if status == complete && (repeats || !epoch_per_transaction) => Ok(End::Done),
-            // With an epoch per transaction, the current epoch means the next transaction. It can end after the markers.
+            // With an epoch per transaction, the current epoch means the next transaction. It can
+            // end after the markers.
             Status::PrepareCommit | Status::PrepareAbort if epoch_per_transaction && !repeats => {
                 Err(ErrorCode::ConcurrentTransactions)
             }
@@ -305,7 +311,8 @@ impl Transaction {
         }
     }
 
-    /// True if the request comes from the producer of the last transaction, which did not get the response.
+    /// True if the request comes from the producer of the last transaction, which did not get the
+    /// response.
     fn is_repeated(&self, (id, epoch): Producer) -> bool {
         let same = self.producer_id == id && self.epoch == epoch.next() && self.epoch > epoch;
         same || (self.previous_id == Some(id)

@@ -51,7 +51,8 @@ fn outcome(txn: &Transaction, epoch: i16, commit: bool, version: i16) -> &'stati
 
 #[test]
 fn end_txn_has_the_outcomes_of_kafkas_table() {
-    // For epoch 4 (the last transaction's, so the request is repeated) and 5 (the current one): abort, then commit.
+    // For epoch 4 (the last transaction's, so the request is repeated) and 5 (the current one):
+    // abort, then commit.
     let new = [
         (Status::Ongoing, ["fenced", "bumped", "fenced", "bumped"]),
         (Status::Empty, ["fenced", "bumped", "fenced", "invalid"]),

@@ -23,7 +23,8 @@ pub struct Position {
 /// The batches of one fetch, without markers and aborted transactions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Committed {
-    /// The offsets that the fetch covers. The first and the last batch may have records outside of them.
+    /// The offsets that the fetch covers. The first and the last batch may have records outside of
+    /// them.
     pub offsets: Range<Offset>,
     /// The first of them whose record the broker has lost to damage.
     pub lost: Option<Offset>,

@@ -1,12 +1,15 @@
-//! Compares the committed records of a partition with their copy, in one pass over both and with bounded memory.
+//! Compares the committed records of a partition with their copy, in one pass over both and with
+//! bounded memory.
 //!
-//! The copy was written without gaps. So each offset that the target lacks stands for one record that its retention or
-//! compaction has removed, and allows one record of the source to have no match.
+//! The copy was written without gaps. So each offset that the target lacks stands for one record
+//! that its retention or compaction has removed, and allows one record of the source to have no
+//! match.
 //!
-//! While the source has all its records, the nth one must be at the copy's nth offset. If the source may have lost
-//! some, its gaps don't say how many, because they may be older than the copy. A record of the target then matches the
-//! first equal record of the source that could have had its offset, and may have no match. The *shift* of a record, which
-//! is its source offset minus its target offset, never decreases along the log. That limits the candidates.
+//! While the source has all its records, the nth one must be at the copy's nth offset. If the
+//! source may have lost some, its gaps don't say how many, because they may be older than the copy.
+//! A record of the target then matches the first equal record of the source that could have had its
+//! offset, and may have no match. The *shift* of a record, which is its source offset minus its
+//! target offset, never decreases along the log. That limits the candidates.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -17,7 +20,8 @@ use tabmq_protocol::records::Record;
 
 use super::committed::{Committed, Position};
 
-/// The most candidates in memory, about 16 MB. There are more only if both logs have more gaps than this.
+/// The most candidates in memory, about 16 MB. There are more only if both logs have more gaps than
+/// this.
 const CANDIDATES_MAX: usize = 1 << 18;
 
 /// One of the two logs.
@@ -36,7 +40,8 @@ pub enum Goal {
     Verify,
     /// To find the target offsets of these ascending source offsets.
     Translate(Vec<Offset>),
-    /// To find out how far the logs are certainly the same. The ends of the ranges need not correspond.
+    /// To find out how far the logs are certainly the same. The ends of the ranges need not
+    /// correspond.
     FindEnd,
 }
 
@@ -153,7 +158,8 @@ impl Comparison {
         &self.outcome
     }
 
-    /// Takes the fetch that `step` has asked for. It begins later if the log start offset has passed that offset.
+    /// Takes the fetch that `step` has asked for. It begins later if the log start offset has
+    /// passed that offset.
     pub fn feed(&mut self, side: Side, fetched: Committed) {
         let cursor = if side == Side::Source {
             &mut self.source
@@ -216,7 +222,8 @@ impl Comparison {
         }
     }
 
-    /// Looks for the match of the target's next record, at `target`. `original` is the source's next offset.
+    /// Looks for the match of the target's next record, at `target`. `original` is the source's
+    /// next offset.
     fn search(&mut self, original: Option<Offset>, target: Offset) -> Result<(), Stop> {
         let (first, last) = (target.plus(self.shifts.0), target.plus(self.shifts.1));
         let oldest = self
@@ -324,7 +331,8 @@ impl Comparison {
         if self.absent == 0 || timestamp >= self.rules.removable_before {
             return Err(Stop::Differs(Difference::Missing(source)));
         }
-        // Otherwise it is unknown on which side of the unmatched records it was, and the next match counts.
+        // Otherwise it is unknown on which side of the unmatched records it was, and the next match
+        // counts.
         if self.unmatched.is_none() {
             self.translate_up_to(
                 source,

@@ -1,5 +1,5 @@
-//! The work on records that `mirror` and `migrate` need: choosing the committed ones of a fetch, packing them into batches
-//! for another cluster, and comparing a copy with its source.
+//! The work on records that `mirror` and `migrate` need: choosing the committed ones of a fetch,
+//! packing them into batches for another cluster, and comparing a copy with its source.
 
 mod committed;
 mod comparison;

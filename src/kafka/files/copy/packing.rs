@@ -1,7 +1,8 @@
 //! Packs committed records into batches that another cluster accepts.
 //!
-//! A Produce request takes one batch of a partition, so small batches are merged. Batches that are too large for the
-//! target, or that compaction has changed, are rebuilt. All others stay as they are. Records keep their codec.
+//! A Produce request takes one batch of a partition, so small batches are merged. Batches that are
+//! too large for the target, or that compaction has changed, are rebuilt. All others stay as they
+//! are. Records keep their codec.
 
 use bytes::Bytes;
 
@@ -16,7 +17,8 @@ use super::committed::{Committed, Position};
 
 /// The most batches in a chunk. A checkpoint of `migrate` lists the ends of two chunks.
 const BATCHES_MAX: usize = 64;
-/// A chunk ends after the batch with which its decoded records reach this size. A fetch may decompress to gigabytes.
+/// A chunk ends after the batch with which its decoded records reach this size. A fetch may
+/// decompress to gigabytes.
 const DECODED_BYTES_MAX: usize = 8 << 20;
 /// The size up to which records are merged, before compression.
 const MERGED_BYTES_MAX: usize = 1 << 20;
@@ -32,7 +34,8 @@ const HEADER_OVERHEAD: usize = 10;
 pub struct Packing {
     /// `max.message.bytes`.
     pub batch_bytes_max: usize,
-    /// `compression.type`, unless it is `producer`. The broker applies the limit after it has changed the codec.
+    /// `compression.type`, unless it is `producer`. The broker applies the limit after it has
+    /// changed the codec.
     pub codec: Option<Compression>,
 }
 

@@ -1,4 +1,5 @@
-//! Random logs with transactions, gaps and all codecs are copied, and compared with a list of their committed records.
+//! Random logs with transactions, gaps and all codecs are copied, and compared with a list of their
+//! committed records.
 
 use bytes::Bytes;
 
@@ -127,7 +128,8 @@ impl Log {
         );
     }
 
-    /// Answers like a leader: with some batches, perhaps a part of another one, and the aborted transactions.
+    /// Answers like a leader: with some batches, perhaps a part of another one, and the aborted
+    /// transactions.
     fn fetch(&self, rng: &mut Rng, from: Offset, end: Offset) -> Committed {
         let from = from.max(self.start);
         // A leader keeps its last batch, if only as an empty one.
@@ -212,7 +214,8 @@ fn batch_of(records: &[Record], options: BatchOptions) -> Bytes {
     builder.build()
 }
 
-/// Copies with interruptions after any batch. Returns the copy, and the offsets after its last record.
+/// Copies with interruptions after any batch. Returns the copy, and the offsets after its last
+/// record.
 fn copy(rng: &mut Rng, source: &Log) -> (Log, Position) {
     let packing = Packing {
         batch_bytes_max: 240 + rng.below(2000) as usize,

@@ -70,12 +70,14 @@ pub(super) fn is_definition(key: &[u8]) -> bool {
     matches!(key, [VHOST..=PARAMETER, ..])
 }
 
-/// True for a `format` that this build does not know. Such a journal may refer to offsets in other places.
+/// True for a `format` that this build does not know. Such a journal may refer to offsets in other
+/// places.
 pub(super) fn is_newer(key: &[u8], value: &[u8]) -> bool {
     key == [FORMAT] && value.first() > Some(&record::FORMAT_VERSION)
 }
 
-/// True for what a server puts into an empty journal: the format, `/`, and guest with the password guest and all permissions.
+/// True for what a server puts into an empty journal: the format, `/`, and guest with the password
+/// guest and all permissions.
 pub(super) fn is_default(key: &[u8], value: &Bytes) -> bool {
     let is = |kind, names: &[&str], default: Vec<u8>| {
         key == record::key(kind, names) && *value == default
@@ -97,7 +99,8 @@ pub(super) fn is_default(key: &[u8], value: &Bytes) -> bool {
         )
 }
 
-/// The virtual host and the name, if this is a shovel that begins to read a stream at a numbered offset.
+/// The virtual host and the name, if this is a shovel that begins to read a stream at a numbered
+/// offset.
 pub(super) fn shovel_with_offset(mut key: Bytes, mut value: Bytes) -> Option<(String, String)> {
     let (Ok(PARAMETER), Ok(_version)) = (key.try_get_u8(), value.try_get_u8()) else {
         return None;

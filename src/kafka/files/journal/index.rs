@@ -1,5 +1,5 @@
-//! The state of a journal, which is the latest value of each key. Two journals with the same state have the same queues.
-//! Of a message it keeps only checksums.
+//! The state of a journal, which is the latest value of each key. Two journals with the same state
+//! have the same queues. Of a message it keeps only checksums.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,8 @@ use crate::positions::QueuePosition;
 /// Added to the number of a content's piece, which then is no queue's id.
 const PIECE: u64 = 1 << 63;
 
-/// How a copy differs from its source. Positions count as equal, because a migration translates them.
+/// How a copy differs from its source. Positions count as equal, because a migration translates
+/// them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Difference {
@@ -43,7 +44,8 @@ pub struct Index {
     pub is_newer: bool,
     /// True if damage has destroyed records.
     pub has_holes: bool,
-    /// The sources of the migrations under way. With false if a server has written between the migration's check and its marker.
+    /// The sources of the migrations under way. With false if a server has written between the
+    /// migration's check and its marker.
     pub markers: BTreeMap<String, bool>,
     /// The messages of the jobs whose files are outside the journal.
     pub jobs_with_files: BTreeSet<u64>,
@@ -63,7 +65,8 @@ impl Index {
         }
     }
 
-    /// Adds the whole batches of a fetch at `next` that begin before `until`. Like the server, it ignores transactions.
+    /// Adds the whole batches of a fetch at `next` that begin before `until`. Like the server, it
+    /// ignores transactions.
     pub fn add(&mut self, log: &Bytes, until: i64) -> Result<(), BatchError> {
         for found in batches(log) {
             let (header, range) = match found {

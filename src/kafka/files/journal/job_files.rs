@@ -15,14 +15,16 @@ const BODY_BYTES_AT: usize = 3;
 /// The records of a job whose files are outside the journal.
 #[derive(Debug, Clone, Default)]
 struct Job {
-    /// `None` until its content has come. After a crash, compaction may leave an entry before its content.
+    /// `None` until its content has come. After a crash, compaction may leave an entry before its
+    /// content.
     files: Option<String>,
     pieces: BTreeMap<u32, Bytes>,
     /// By the id of the queue.
     entries: BTreeMap<u64, Bytes>,
 }
 
-/// The jobs of a journal whose files are outside it, by the ids of their messages. Other messages have `None`.
+/// The jobs of a journal whose files are outside it, by the ids of their messages. Other messages
+/// have `None`.
 #[derive(Debug, Clone, Default)]
 pub struct JobsWithFiles(BTreeMap<u64, Option<Box<Job>>>);
 
@@ -101,7 +103,8 @@ impl JobsWithFiles {
         })
     }
 
-    /// The keys and values that replace a message by one that has these files. `None` if its content is not whole.
+    /// The keys and values that replace a message by one that has these files. `None` if its
+    /// content is not whole.
     pub fn records(&self, message: u64, files: &[u8]) -> Option<Vec<(Vec<u8>, Vec<u8>)>> {
         let job = self.0.get(&message)?.as_ref()?;
         let old = Bytes::from(Vec::from_iter(job.pieces.values().cloned()).concat());

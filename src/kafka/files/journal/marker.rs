@@ -1,13 +1,16 @@
-//! The record that keeps queue servers from a journal while a migration writes it. Its tombstone ends the migration.
+//! The record that keeps queue servers from a journal while a migration writes it. Its tombstone
+//! ends the migration.
 //!
 //! ```text
 //! key     0xff, "move", a text that names the source
 //! value   u8 version (1), i64 offset up to which the migration had read the journal before; big-endian
 //! ```
 //!
-//! Each source has its own key, because the copied records may include the markers of the migration that wrote them.
+//! Each source has its own key, because the copied records may include the markers of the migration
+//! that wrote them.
 
-/// The key of the record that each queue server writes first. A server ends when it finds another's.
+/// The key of the record that each queue server writes first. A server ends when it finds
+/// another's.
 pub const FENCE_KEY: &[u8] = b"\xfffence";
 const PREFIX: &[u8] = b"\xffmove";
 const VERSION: u8 = 1;

@@ -1,9 +1,12 @@
-//! Finds the configs and the replication factor with which a cluster creates a topic. Managed clusters have policies, and
-//! each words its refusals differently, so the search uses only whether a request is accepted.
+//! Finds the configs and the replication factor with which a cluster creates a topic. Managed
+//! clusters have policies, and each words its refusals differently, so the search uses only whether
+//! a request is accepted.
 //!
 //! 1. `Wanted`: create the topic as it is wanted. Most clusters accept that.
-//! 2. `Base`: validate the essential configs and the replication, in all their variants, until one is accepted.
-//! 3. `Tuning`: add the other settings one at a time, and keep the first choice of each that is accepted.
+//! 2. `Base`: validate the essential configs and the replication, in all their variants, until one
+//!    is accepted.
+//! 3. `Tuning`: add the other settings one at a time, and keep the first choice of each that is
+//!    accepted.
 //! 4. `Agreed`: create the topic with what was accepted.
 
 const MIN_ISR: &str = "min.insync.replicas";
@@ -50,8 +53,8 @@ pub struct Negotiation {
 }
 
 impl Negotiation {
-    /// For a topic with a replica on each of up to three brokers, of which a majority must be in sync. It needs a choice of
-    /// the first setting, and can do without the others.
+    /// For a topic with a replica on each of up to three brokers, of which a majority must be in
+    /// sync. It needs a choice of the first setting, and can do without the others.
     pub fn new(brokers: usize, mut settings: Vec<Setting>) -> Self {
         let replicas = brokers.clamp(1, REPLICAS_MAX);
         let in_sync = (MIN_ISR.to_owned(), replicas.div_ceil(2).to_string());
@@ -78,7 +81,8 @@ impl Negotiation {
         }
     }
 
-    /// For the copy of a topic, which the cluster has refused as it is wanted. It can do without any config.
+    /// For the copy of a topic, which the cluster has refused as it is wanted. It can do without
+    /// any config.
     pub fn for_copy(brokers: i16, replicas: i16, keeps_replicas: bool, wanted: &Configs) -> Self {
         let is_other = |factor: &i16| !keeps_replicas && *factor <= brokers && *factor != replicas;
         let mut bases = Vec::new();
@@ -168,7 +172,8 @@ impl Negotiation {
         false
     }
 
-    /// The cluster has refused the attempt for this reason. The error says why the topic can't be created.
+    /// The cluster has refused the attempt for this reason. The error says why the topic can't be
+    /// created.
     pub fn refused(&mut self, reason: &str) -> Result<(), String> {
         if !matches!(self.step, Step::Wanted) && !self.reasons.iter().any(|known| known == reason) {
             self.reasons.push(reason.to_owned());
@@ -221,7 +226,8 @@ impl Negotiation {
     }
 }
 
-/// A policy's limit for messages is usually above the cluster's default, so powers of two down to 1 MiB follow.
+/// A policy's limit for messages is usually above the cluster's default, so powers of two down to 1
+/// MiB follow.
 fn choices((name, value): &(String, String)) -> Setting {
     let bytes: u64 = if name == "max.message.bytes" {
         value.parse().unwrap_or(0)

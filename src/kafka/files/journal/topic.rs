@@ -1,4 +1,5 @@
-//! The configs of the journal's topic, and what the queue server needs of a topic that somebody else has created.
+//! The configs of the journal's topic, and what the queue server needs of a topic that somebody
+//! else has created.
 
 use super::negotiation::{Configs, Setting};
 
@@ -23,8 +24,8 @@ const SETTINGS: [&[&[(&str, &str)]]; 9] = [
             ("retention.bytes", "-1"),
         ],
     ],
-    // Trimming frees whole segments only, and the last one stays on each replica. The first is Kafka's least, and holds each
-    // batch. The second is Confluent Cloud's.
+    // Trimming frees whole segments only, and the last one stays on each replica. The first is
+    // Kafka's least, and holds each batch. The second is Confluent Cloud's.
     &[
         &[("segment.bytes", "1048576")],
         &[("segment.bytes", "52428800")],
@@ -67,7 +68,8 @@ pub fn topic_configs() -> Configs {
         .collect()
 }
 
-/// Returns warnings, or why the topic can't be the journal. `config` gives the values in effect, as far as the cluster tells.
+/// Returns warnings, or why the topic can't be the journal. `config` gives the values in effect, as
+/// far as the cluster tells.
 pub fn check_topic(
     partitions: usize,
     config: impl Fn(&str) -> Option<String>,

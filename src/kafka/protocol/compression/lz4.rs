@@ -1,6 +1,6 @@
-//! lz4 in the standard frame format. It is written in independent blocks of 64 KiB, as by Kafka's own client, because
-//! Kafka's reader (`Lz4BlockInputStream`) refuses blocks that refer to earlier ones. Such blocks can be read here,
-//! because other clients write them (aiokafka, for example).
+//! lz4 in the standard frame format. It is written in independent blocks of 64 KiB, as by Kafka's
+//! own client, because Kafka's reader (`Lz4BlockInputStream`) refuses blocks that refer to earlier
+//! ones. Such blocks can be read here, because other clients write them (aiokafka, for example).
 
 use std::io::{Read, Write};
 
@@ -30,8 +30,8 @@ pub(super) fn decompress(bytes: &[u8]) -> Result<Vec<u8>, BatchError> {
     if !bytes.starts_with(&MAGIC) {
         return Err(BROKEN);
     }
-    // If the input ends between two blocks, the decoder accepts it as a whole frame. To notice this, an end mark is
-    // added: the decoder reads it only if the frame has none.
+    // If the input ends between two blocks, the decoder accepts it as a whole frame. To notice
+    // this, an end mark is added: the decoder reads it only if the frame has none.
     let mut decoder = FrameDecoder::new(bytes.chain(&END_MARK[..]));
     let records = super::read_bounded(&mut decoder, BROKEN)?;
     let (rest, mark) = decoder.get_ref().get_ref();

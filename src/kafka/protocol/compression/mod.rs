@@ -1,8 +1,9 @@
-//! Compression of record batches. A broker decompresses batches to check them, and stores them as they came unless the
-//! topic's `compression.type` names another codec. Clients compress and decompress.
+//! Compression of record batches. A broker decompresses batches to check them, and stores them as
+//! they came unless the topic's `compression.type` names another codec. Clients compress and
+//! decompress.
 //!
-//! Compressed data may be hostile. Each codec stops when its output exceeds `DECOMPRESSED_BYTES_MAX`, and allocates no
-//! memory for a size that the data only claims.
+//! Compressed data may be hostile. Each codec stops when its output exceeds
+//! `DECOMPRESSED_BYTES_MAX`, and allocates no memory for a size that the data only claims.
 
 mod gzip;
 mod lz4;
@@ -16,7 +17,8 @@ use tabmq_base::types::Compression;
 
 use super::batch::BatchError;
 
-/// The largest size of a batch's records when decompressed, in bytes: a small batch must not fill the memory.
+/// The largest size of a batch's records when decompressed, in bytes: a small batch must not fill
+/// the memory.
 pub const DECOMPRESSED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 pub(super) const TOO_LARGE: BatchError =
@@ -31,8 +33,8 @@ thread_local! {
     static WORK: Cell<u64> = const { Cell::new(0) };
 }
 
-/// Measures the work of the codecs from its start on, in decompressed bytes. Read it within the turn that has started it:
-/// then it does not depend on other brokers in the thread.
+/// Measures the work of the codecs from its start on, in decompressed bytes. Read it within the
+/// turn that has started it: then it does not depend on other brokers in the thread.
 pub struct Meter(u64);
 
 impl Meter {

@@ -1,4 +1,5 @@
-//! snappy. librdkafka writes one bare block. Java clients and kafka-python write the stream format of xerial's snappy-java:
+//! snappy. librdkafka writes one bare block. Java clients and kafka-python write the stream format
+//! of xerial's snappy-java:
 //!
 //! ```text
 //!  0  magic               8 bytes, 0x82 "SNAPPY" 0
@@ -7,7 +8,8 @@
 //! 16  blocks              each: u32 length in bytes, then a bare block
 //! ```
 //!
-//! Numbers are big-endian. Both formats can be read. The stream format is written, because every client can read it.
+//! Numbers are big-endian. Both formats can be read. The stream format is written, because every
+//! client can read it.
 
 use snap::raw::{Decoder, Encoder, decompress_len};
 

@@ -18,8 +18,9 @@ pub(super) fn compress(records: &[u8]) -> Vec<u8> {
 }
 
 pub(super) fn decompress(mut bytes: &[u8]) -> Result<Vec<u8>, BatchError> {
-    // The decoder does not allocate the window size in the frame's header, and refuses one above 128 MiB, zstd's own
-    // limit. The output is taken in steps, so that the decoder itself has at most one window in memory.
+    // The decoder does not allocate the window size in the frame's header, and refuses one above
+    // 128 MiB, zstd's own limit. The output is taken in steps, so that the decoder itself has at
+    // most one window in memory.
     let mut decoder = FrameDecoder::new();
     decoder.init(&mut bytes).map_err(|_| BROKEN)?;
     let mut records = Vec::new();

@@ -12,9 +12,10 @@
 //! }
 //! ```
 //!
-//! The order of the fields is their order on the wire. A default that is not given is zero, empty or null. To add a
-//! message, copy the fields from its schema in Kafka (`clients/src/main/resources/common/message`). Each struct has a
-//! method `with_…` for each field. What the fields mean is in Kafka's protocol guide and in those schemas.
+//! The order of the fields is their order on the wire. A default that is not given is zero, empty
+//! or null. To add a message, copy the fields from its schema in Kafka
+//! (`clients/src/main/resources/common/message`). Each struct has a method `with_…` for each field.
+//! What the fields mean is in Kafka's protocol guide and in those schemas.
 
 // The schemas have the texts.
 #![allow(missing_docs)]

@@ -178,7 +178,8 @@ fn unknown_tagged_fields_are_skipped() {
     assert_eq!(kind.read(&bytes), Ok(Body::Request(expected.into())));
 }
 
-/// Runs a test again in a process with little memory. If the test allocates much, the process ends and the test fails.
+/// Runs a test again in a process with little memory. If the test allocates much, the process ends
+/// and the test fails.
 fn in_little_memory(test: &str) -> bool {
     const LIMITED: &str = "TABMQ_TEST_IN_LITTLE_MEMORY";
     if std::env::var_os(LIMITED).is_some() {

@@ -200,7 +200,8 @@ fn of_two_voters_the_one_that_was_taken_out_leads_again_until_that_is_committed(
     let request = remove(leader, directory(&all, leader));
     all.ask(leader, request);
     all.run_for(Duration::from_secs(3));
-    // Only the old leader has the record, and it has resigned. The other voter can't be elected: its log is shorter.
+    // Only the old leader has the record, and it has resigned. The other voter can't be elected:
+    // its log is shorter.
     assert_eq!(
         (voters(&all, leader), voters(&all, other)),
         (vec![other.0], vec![1, 2])
@@ -250,7 +251,8 @@ fn changes_that_can_not_be_made_are_refused_with_kafkas_errors() {
         add_voter(&mut all, leader, foreign),
         Some(ErrorCode::InconsistentClusterId)
     );
-    // Another storage with the same id has not caught up. A node that has stopped falls behind soon.
+    // Another storage with the same id has not caught up. A node that has stopped falls behind
+    // soon.
     assert_eq!(
         add_voter(&mut all, leader, add(id(4), Uuid::from_u128(7))),
         Some(ErrorCode::RequestTimedOut)
@@ -324,7 +326,8 @@ fn a_second_change_waits_for_the_first() {
         add_voter(&mut all, leader, add(id(5), fifth)),
         Some(ErrorCode::RequestTimedOut)
     );
-    // By now two of the four have the record. They are a majority of the three voters before, which no longer counts.
+    // By now two of the four have the record. They are a majority of the three voters before, which
+    // no longer counts.
     all.run_for(Duration::from_millis(30));
     assert_eq!(
         all.quorum(id(4)).log_end_offset(),
@@ -412,8 +415,8 @@ fn a_voter_that_lost_its_storage_stands_in_no_election() {
     all.storages.remove(&lost);
     all.start(lost);
     all.commit("b");
-    // The restarted node doesn't know whether the last set of voters is committed. While it is not, a voter that this
-    // set left out may start an election.
+    // The restarted node doesn't know whether the last set of voters is committed. While it is not,
+    // a voter that this set left out may start an election.
     all.crash(leader);
     all.crash(lost);
     all.start(lost);

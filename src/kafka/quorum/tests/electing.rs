@@ -371,7 +371,8 @@ fn a_voter_that_lost_its_storage_does_not_make_a_node_sure_that_was_away() {
     all.until("it knows the epoch", |all| {
         all.quorum(voters[0]).epoch() == all.quorum(leader).epoch()
     });
-    // The restarted voter forgot its vote. With that vote a later epoch may have begun, unknown to the leader.
+    // The restarted voter forgot its vote. With that vote a later epoch may have begun, unknown to
+    // the leader.
     all.set_cut_one_way(observer, voters[1], true);
     all.with(observer, |quorum, turn| {
         quorum.time_jumped(turn, Duration::from_millis(700))

@@ -1,5 +1,5 @@
-//! Quorum nodes without brokers. A network hop takes 1 ms, a storage operation 2 ms. Each node's state machine is the list
-//! of the values it has replayed.
+//! Quorum nodes without brokers. A network hop takes 1 ms, a storage operation 2 ms. Each node's
+//! state machine is the list of the values it has replayed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,7 +66,8 @@ pub struct Nodes {
     cut: BTreeSet<(BrokerId, BrokerId)>,
     /// Nodes that crash after this many more storage operations.
     ending: BTreeMap<BrokerId, usize>,
-    /// If set, a crash tears the write in progress: this generator decides which part of it takes effect.
+    /// If set, a crash tears the write in progress: this generator decides which part of it takes
+    /// effect.
     pub tearing: Option<Rng>,
     /// Nodes whose storage refuses snapshots.
     refusing: BTreeSet<BrokerId>,
@@ -164,7 +165,8 @@ impl Nodes {
         }
     }
 
-    /// Crashes a node after this many more storage operations, and one more whose result the node does not see.
+    /// Crashes a node after this many more storage operations, and one more whose result the node
+    /// does not see.
     pub fn crash_after_ios(&mut self, id: BrokerId, ios: usize) {
         self.ending.insert(id, ios);
     }

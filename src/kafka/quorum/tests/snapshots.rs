@@ -43,7 +43,8 @@ fn the_log_loses_its_beginning_to_snapshots_and_a_node_starts_from_them() {
             start(&all, node) > Offset::ZERO && end(&all, node) > Some(start(&all, node)),
             "{node}"
         );
-        // Storage has only the log since the second-last snapshot, with the chunk that this log begins in.
+        // Storage has only the log since the second-last snapshot, with the chunk that this log
+        // begins in.
         let chunks = all.storages[&node].chunks(LogId::METADATA);
         assert!(
             chunks.len() < 60 && chunks[0].base <= start(&all, node),
@@ -108,7 +109,8 @@ fn who_is_behind_the_leaders_log_fetches_its_snapshot_in_pieces() {
 
 #[test]
 fn a_node_that_ends_at_any_operation_finds_the_old_state_or_the_new() {
-    // The late node installs a snapshot, crashes after each number of operations, and continues from its storage.
+    // The late node installs a snapshot, crashes after each number of operations, and continues
+    // from its storage.
     for ios in 0..40 {
         let mut all = Nodes::with_configs(3, 3, &SMALL);
         commit(&mut all, 0, 2);
@@ -302,7 +304,8 @@ fn a_snapshot_whose_write_is_torn_does_not_count() {
     }
 }
 
-/// Seed 26 of the simulator once found a node that spun: its retry was due, but there was no leader to fetch from.
+/// Seed 26 of the simulator once found a node that spun: its retry was due, but there was no leader
+/// to fetch from.
 #[test]
 fn a_node_that_could_not_store_a_snapshot_rests_while_no_leader_is_there() {
     let mut all = Nodes::with_configs(3, 3, &SMALL);

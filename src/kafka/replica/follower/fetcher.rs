@@ -1,13 +1,16 @@
-//! A follower's fetches from one leader, in one fetch session (KIP-227). As in KIP-595, the fetch response says where to
-//! truncate.
+//! A follower's fetches from one leader, in one fetch session (KIP-227). As in KIP-595, the fetch
+//! response says where to truncate.
 //!
-//! The session has every partition that is *ready*: its whole log is durable, and it is not backing off. A fetch offset
-//! tells the leader what the follower has in storage, which is why the log must be durable.
+//! The session has every partition that is *ready*: its whole log is durable, and it is not backing
+//! off. A fetch offset tells the leader what the follower has in storage, which is why the log must
+//! be durable.
 //!
-//! A request is sent when none is under way. A second one is sent when a partition has become ready, or has a new fetch
-//! offset, since the first. The leader then answers the first one at once. So a new partition, or one whose records
-//! have just become durable, never waits for the end of a long poll. A request that would only remove settling partitions
-//! waits for their writes instead, but only for `SETTLING_WAIT_MS`: a partition with slow storage holds up others no longer.
+//! A request is sent when none is under way. A second one is sent when a partition has become
+//! ready, or has a new fetch offset, since the first. The leader then answers the first one at
+//! once. So a new partition, or one whose records have just become durable, never waits for the end
+//! of a long poll. A request that would only remove settling partitions waits for their writes
+//! instead, but only for `SETTLING_WAIT_MS`: a partition with slow storage holds up others no
+//! longer.
 //!
 //! | state of a partition | ends when |
 //! |---|---|
@@ -15,7 +18,8 @@
 //! | settling (a state of the log, not stored here) | its writes are durable |
 //! | backing off | the pause is over, or the partition's metadata changed |
 //!
-//! Everything that may change a partition's state marks it (`look_at`). A turn looks only at marked partitions.
+//! Everything that may change a partition's state marks it (`look_at`). A turn looks only at marked
+//! partitions.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, Timers, earliest};
@@ -28,14 +32,16 @@ use tabmq_protocol::messages::fetch_request::{
 };
 use tabmq_protocol::messages::{self, FetchRequest};
 
-/// Maximum number of requests in flight to one leader. `FETCHES_UNTIL_BELIEVED` in `leader` depends on it.
+/// Maximum number of requests in flight to one leader. `FETCHES_UNTIL_BELIEVED` in `leader` depends
+/// on it.
 const IN_FLIGHT_MAX: usize = 2;
 /// The pause after the first error; each further error doubles it.
 const BACKOFF_MIN: Duration = Duration::from_millis(5);
 /// The longest pause (Kafka's `replica.fetch.backoff.ms`).
 const BACKOFF_MAX: Duration = Duration::from_secs(1);
-/// See the file's head. The records that such a request might bring could not be written before these writes end.
-/// A write of many partitions takes longer, so the wait is a millisecond for each, within these limits.
+/// See the file's head. The records that such a request might bring could not be written before
+/// these writes end. A write of many partitions takes longer, so the wait is a millisecond for
+/// each, within these limits.
 const SETTLING_WAIT_MS: (u64, u64) = (12, 100);
 
 /// The configs that a follower's fetches use.
@@ -154,7 +160,8 @@ impl Fetcher {
         }
     }
 
-    /// Marks a partition whose position or readiness may have changed. True if it is fetched from this leader.
+    /// Marks a partition whose position or readiness may have changed. True if it is fetched from
+    /// this leader.
     pub(crate) fn look_at(&mut self, log: LogId) -> bool {
         let ours = self.partitions.contains_key(&log);
         if ours {
@@ -173,8 +180,8 @@ impl Fetcher {
         self.backoff.succeeded();
     }
 
-    /// Sends a request if there is a reason to. `position` returns the position of a partition, or `None` while it is
-    /// not ready.
+    /// Sends a request if there is a reason to. `position` returns the position of a partition, or
+    /// `None` while it is not ready.
     pub(crate) fn send(
         &mut self,
         turn: &mut Turn<'_>,
@@ -230,7 +237,8 @@ impl Fetcher {
                 earlier.before.entry(*log).or_insert(*position);
             }
         }
-        // A second request needs the session's id, so the request that opens the session must not wait.
+        // A second request needs the session's id, so the request that opens the session must not
+        // wait.
         let wait_max = if opens {
             Duration::ZERO
         } else {
@@ -255,8 +263,8 @@ impl Fetcher {
         self.in_flight.remove(&id).map(Asked)
     }
 
-    /// The position of a partition in a request. `None` if the request did not have the partition or belongs to an earlier
-    /// session, or if the partition is no longer fetched.
+    /// The position of a partition in a request. `None` if the request did not have the partition
+    /// or belongs to an earlier session, or if the partition is no longer fetched.
     pub(crate) fn position(&self, asked: &Asked, log: LogId) -> Option<Position> {
         let Asked(request) = asked;
         let counts = request.session == self.sessions && self.partitions.contains_key(&log);

@@ -171,7 +171,8 @@ fn take_fetched(
     }
     let error = ErrorCode::try_from_code(data.error_code);
     let diverges = data.diverging_epoch.end_offset >= 0;
-    // After one truncation the rest of the log may still diverge, so the leader's high watermark does not apply to it yet.
+    // After one truncation the rest of the log may still diverge, so the leader's high watermark
+    // does not apply to it yet.
     if error.is_none() && !diverges {
         partition.heard_high_watermark(Offset(data.high_watermark));
         replicas.touched.insert(log);
@@ -258,14 +259,16 @@ impl Partition {
     /// Appends the leader's records.
     fn take_data(&mut self, turn: &mut Turn<'_>, data: PartitionData) -> Outcome {
         let end = self.log.log_end_offset();
-        // With its records the leader has deleted their epochs, so it can't tell whether this log's last ones diverge.
+        // With its records the leader has deleted their epochs, so it can't tell whether this log's
+        // last ones diverge.
         let is_unchecked =
             self.high_watermark < end && self.log.latest_epoch() != Some(self.leader_epoch);
         if is_unchecked && data.log_start_offset >= end.0 {
             self.start_at(end);
         }
         if let Some(records) = data.records.filter(|records| !records.is_empty()) {
-            // DeleteRecords may leave the leader's log start within a batch, which comes whole (KAFKA-6975).
+            // DeleteRecords may leave the leader's log start within a batch, which comes whole
+            // (KAFKA-6975).
             let first = batches(&records)
                 .next()
                 .and_then(Result::ok)
@@ -302,8 +305,8 @@ impl Partition {
     }
 
     fn adopt_log_start(&mut self, leader_start: Offset, turn: &Turn<'_>) {
-        // The high watermark of the same response takes effect only later in the turn, and the leader names each log
-        // start once.
+        // The high watermark of the same response takes effect only later in the turn, and the
+        // leader names each log start once.
         let committed = match self.role {
             Role::Follower {
                 leader_high_watermark,
@@ -316,11 +319,13 @@ impl Partition {
         }
     }
 
-    /// The logs diverge after the leader's end of `epoch`: truncates there, or at the end of the largest lower epoch in
-    /// this log. The next fetch shows whether that was enough (KIP-279, KIP-595).
+    /// The logs diverge after the leader's end of `epoch`: truncates there, or at the end of the
+    /// largest lower epoch in this log. The next fetch shows whether that was enough (KIP-279,
+    /// KIP-595).
     ///
-    /// After clean elections the truncation is never below the high watermark. An unclean election loses committed records
-    /// by design: the high watermark goes back with the log, and the event says how far.
+    /// After clean elections the truncation is never below the high watermark. An unclean election
+    /// loses committed records by design: the high watermark goes back with the log, and the event
+    /// says how far.
     pub(crate) fn diverged(
         &mut self,
         epoch: LeaderEpoch,
@@ -348,8 +353,9 @@ impl Partition {
         Outcome::Taken
     }
 
-    /// This log's end is outside the leader's log. If it is below the leader's log start, this log is emptied and begins
-    /// there. Otherwise the leader's log is shorter for the moment, because one of its writes failed.
+    /// This log's end is outside the leader's log. If it is below the leader's log start, this log
+    /// is emptied and begins there. Otherwise the leader's log is shorter for the moment, because
+    /// one of its writes failed.
     fn out_of_range(&mut self, leader_start: Offset, fx: &mut Effects) -> Outcome {
         let from = self.log.log_end_offset();
         if leader_start <= from {

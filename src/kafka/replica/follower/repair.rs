@@ -1,8 +1,10 @@
-//! Repairs a damaged follower. It truncates its log where the damage begins, and fetches the rest again.
+//! Repairs a damaged follower. It truncates its log where the damage begins, and fetches the rest
+//! again.
 //!
-//! The leader's log may be damaged too, in a place where this one has the only good copy. So the follower first reads the
-//! same range from the leader, without storing it. Where that fails, it stores its own batches apart (`kept`), and appends them
-//! at their turn. If both logs lack a record, the follower could not fetch past it, and keeps its log as it is.
+//! The leader's log may be damaged too, in a place where this one has the only good copy. So the
+//! follower first reads the same range from the leader, without storing it. Where that fails, it
+//! stores its own batches apart (`kept`), and appends them at their turn. If both logs lack a
+//! record, the follower could not fetch past it, and keeps its log as it is.
 
 use bytes::Bytes;
 
@@ -288,7 +290,8 @@ impl Check {
         }
     }
 
-    /// Starts again at the log's start, and returns true, if retention has deleted the follower's record at `at`.
+    /// Starts again at the log's start, and returns true, if retention has deleted the follower's
+    /// record at `at`.
     fn restart_if_deleted(&mut self, partition: &Partition, now: Instant) -> bool {
         let is_deleted = self.at < partition.log.log_start_offset();
         if is_deleted {
@@ -319,7 +322,8 @@ impl Check {
                 ReplicaState::default().with_replica_id(messages::BrokerId(DEBUGGING_REPLICA)),
             )
             .with_topics(vec![topic]);
-        // This lane is mostly idle. On that of the followers, each fetch would wait for a long poll.
+        // This lane is mostly idle. On that of the followers, each fetch would wait for a long
+        // poll.
         self.last_fetch = Some(turn.fx.request(
             Asker::Followers,
             leader,

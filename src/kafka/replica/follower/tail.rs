@@ -1,7 +1,9 @@
-//! Lets a follower whose storage is full take the *tail*: the records that its leader had before its epoch began.
+//! Lets a follower whose storage is full take the *tail*: the records that its leader had before
+//! its epoch began.
 //!
-//! A new leader can't tell which of them were acknowledged, so a follower needs them all to join the ISR. Below
-//! `min.insync.replicas` the high watermark stands still, and after a restart it would hide acknowledged records.
+//! A new leader can't tell which of them were acknowledged, so a follower needs them all to join
+//! the ISR. Below `min.insync.replicas` the high watermark stands still, and after a restart it
+//! would hide acknowledged records.
 
 use bytes::Bytes;
 
@@ -9,10 +11,12 @@ use tabmq_protocol::batch::batches;
 
 use crate::state::partition::Partition;
 
-/// The most that the tails of all partitions take from the reserve while the storage is full. Groups need the rest.
+/// The most that the tails of all partitions take from the reserve while the storage is full.
+/// Groups need the rest.
 const TAIL_BYTES_MAX: usize = 512 << 10;
 
-/// The tail among fetched records, if the partition needs it and it fits. Adds its size to `taken_bytes`.
+/// The tail among fetched records, if the partition needs it and it fits. Adds its size to
+/// `taken_bytes`.
 pub(super) fn admit(
     partition: &Partition,
     records: &Bytes,

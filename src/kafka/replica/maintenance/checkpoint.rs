@@ -1,4 +1,5 @@
-//! The high watermark checkpoint: a small text value that tells a restarted broker which records were committed.
+//! The high watermark checkpoint: a small text value that tells a restarted broker which records
+//! were committed.
 //!
 //! ```text
 //! 0                                  format version
@@ -6,8 +7,8 @@
 //! crc <number>                       CRC-32C of the lines above; optional
 //! ```
 //!
-//! Kafka's file of the same name has topic names. Topic ids keep a topic that is deleted and created again from finding the
-//! old value.
+//! Kafka's file of the same name has topic names. Topic ids keep a topic that is deleted and
+//! created again from finding the old value.
 
 use std::fmt::Write;
 use std::ops::Range;
@@ -29,7 +30,8 @@ pub const HIGH_WATERMARK_CHECKPOINT_KEY: &str = "replication-offset-checkpoint";
 
 const VERSION: &str = "0";
 
-/// Time between two writes of the checkpoint (Kafka's `replica.high.watermark.checkpoint.interval.ms`).
+/// Time between two writes of the checkpoint (Kafka's
+/// `replica.high.watermark.checkpoint.interval.ms`).
 const INTERVAL: Duration = Duration::from_secs(5);
 
 /// The high watermarks as last written, including those of logs that no partition has claimed yet.
@@ -118,9 +120,9 @@ impl Checkpoint {
     }
 }
 
-/// True if these offsets have an abort marker that may have left its producer's epoch unchanged. Above the checkpoint, its loss
-/// would pass for a torn write, and the producer's next commit would apply to the aborted records. A new epoch reveals the
-/// loss by itself: see `StaleTransactions`.
+/// True if these offsets have an abort marker that may have left its producer's epoch unchanged.
+/// Above the checkpoint, its loss would pass for a torn write, and the producer's next commit would
+/// apply to the aborted records. A new epoch reveals the loss by itself: see `StaleTransactions`.
 fn has_abort_within_epoch(log: &PartitionLog, offsets: Range<Offset>) -> bool {
     let first = log
         .segments()
@@ -155,8 +157,8 @@ fn encode(high_watermarks: &SortedMap<LogId, Offset>) -> Bytes {
     Bytes::from(format!("{text}crc {sum}\n"))
 }
 
-/// Skips lines that can't be read: a high watermark that is unknown starts at the log start offset and rises again as
-/// replicas fetch.
+/// Skips lines that can't be read: a high watermark that is unknown starts at the log start offset
+/// and rises again as replicas fetch.
 fn decode(bytes: &[u8]) -> SortedMap<LogId, Offset> {
     let Ok(text) = std::str::from_utf8(bytes) else {
         return SortedMap::new();

@@ -1,5 +1,5 @@
-//! Chooses the next log to compact (Kafka's `LogCleanerManager`): one at a time, the dirtiest first. Each replica
-//! compacts its own log.
+//! Chooses the next log to compact (Kafka's `LogCleanerManager`): one at a time, the dirtiest
+//! first. Each replica compacts its own log.
 
 use tabmq_base::time::Dated;
 use tabmq_base::types::LogId;
@@ -52,8 +52,8 @@ pub(crate) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
     replicas.ios.submit_log(turn, partition);
 }
 
-/// Called when storage has completed an operation of this log: reports the progress of its cleaning, and begins the next
-/// cleaning if this one has ended.
+/// Called when storage has completed an operation of this log: reports the progress of its
+/// cleaning, and begins the next cleaning if this one has ended.
 pub(crate) fn progressed(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId) {
     let Some(partition) = replicas.partitions.get_mut(&log) else {
         return;

@@ -7,7 +7,8 @@
 //! | no other replica has them, or its own repair has failed | clients read past the damaged records (`loss`), and followers get CORRUPT_MESSAGE |
 //! | a damaged replica follows, outside the ISR | it fetches the records again: see `repair` |
 //!
-//! Opening a log finds the damage after its checkpoint. A follower's older damage is found when it becomes leader.
+//! Opening a log finds the damage after its checkpoint. A follower's older damage is found when it
+//! becomes leader.
 
 use tabmq_base::coded;
 use tabmq_base::event::ClusterEvent;
@@ -68,9 +69,11 @@ pub(crate) fn found(
     if partition.isr.len() == 1 {
         let has_copy = leader.followers().any(|(id, follower)| {
             let is_alive = replicas.directory.is_alive(id);
-            // A follower under repair may have kept the records. If not, it gets stuck at this damage or an earlier one.
+            // A follower under repair may have kept the records. If not, it gets stuck at this
+            // damage or an earlier one.
             let may_pass = |end| end > at || is_alive && !partition.damage.reported.contains(&end);
-            // Below `min.insync.replicas` the partition waits for brokers that are down in any case.
+            // Below `min.insync.replicas` the partition waits for brokers that are down in any
+            // case.
             (is_alive || partition.is_under_min_isr()) && follower.log_end.is_none_or(may_pass)
         });
         return if has_copy {

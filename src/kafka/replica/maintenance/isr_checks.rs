@@ -47,9 +47,10 @@ pub(crate) fn maybe_expand_by_any(replicas: &mut Replicas, now: Instant, log: Lo
     }
 }
 
-/// Proposes to remove lagging followers from ISRs. If a failed write has left this leader waiting for a follower that
-/// is gone, makes this broker give up its leaderships. `due`: the planned time of this check. If it is long ago, this
-/// broker was frozen, and its followers get time to fetch again.
+/// Proposes to remove lagging followers from ISRs. If a failed write has left this leader waiting
+/// for a follower that is gone, makes this broker give up its leaderships. `due`: the planned time
+/// of this check. If it is long ago, this broker was frozen, and its followers get time to fetch
+/// again.
 pub(crate) fn check(replicas: &mut Replicas, now: Instant, due: Instant) {
     let interval = replicas.isr_check_interval();
     replicas.chores.set(Chore::CheckIsrs, now + interval);
@@ -72,10 +73,12 @@ pub(crate) fn check(replicas: &mut Replicas, now: Instant, due: Instant) {
         if let Some(isr) = partition.shrunk_isr(now, lag_max) {
             propose(replicas, log, isr);
         }
-        // A silent follower outside the ISR no longer holds back the high watermark. The next check comes here again.
+        // A silent follower outside the ISR no longer holds back the high watermark. The next check
+        // comes here again.
         replicas.touched.insert(log);
     }
-    // With too few in-sync replicas nobody else might be able to lead. Then a partition that accepts no records is better.
+    // With too few in-sync replicas nobody else might be able to lead. Then a partition that
+    // accepts no records is better.
     replicas.steps_aside |= stuck && replicas.under_min_isr() == 0;
 }
 

@@ -1,7 +1,9 @@
-//! Damage that no replica can repair. Clients read past it (`log::Losses`), and the host keeps a list of it.
+//! Damage that no replica can repair. Clients read past it (`log::Losses`), and the host keeps a
+//! list of it.
 //!
-//! The host learns of it by a `LogRecovered` with the code `recordsMissing`. The offsets `from` to `to` (exclusive; -1 if
-//! unknown) of `log` are lost once `copies` brokers have reported them. `stays`: later starts may report them again.
+//! The host learns of it by a `LogRecovered` with the code `recordsMissing`. The offsets `from` to
+//! `to` (exclusive; -1 if unknown) of `log` are lost once `copies` brokers have reported them.
+//! `stays`: later starts may report them again.
 
 use std::ops::Range;
 
@@ -79,8 +81,8 @@ pub(crate) fn hole(
     at..next.or(last).unwrap_or(at.plus(1)).min(up_to)
 }
 
-/// The batches that a client or a coordinator gets for a read from storage, or for the hole that it has found. `waits`: fail
-/// while a broker that is down may have what is missing.
+/// The batches that a client or a coordinator gets for a read from storage, or for the hole that it
+/// has found. `waits`: fail while a broker that is down may have what is missing.
 pub(crate) fn served(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,
@@ -138,8 +140,8 @@ pub(crate) fn served(
     Ok(records)
 }
 
-/// Reports the transactions of `markers::abort_stale` whose markers are committed. Until then, this broker may only be a
-/// former leader that has missed the real marker.
+/// Reports the transactions of `markers::abort_stale` whose markers are committed. Until then, this
+/// broker may only be a former leader that has missed the real marker.
 pub(crate) fn report_stale(partition: &mut Partition, turn: &mut Turn<'_>) {
     for (epoch, txn) in partition
         .damage
@@ -152,8 +154,9 @@ pub(crate) fn report_stale(partition: &mut Partition, turn: &mut Turn<'_>) {
     }
 }
 
-/// If a replica leads although it has lost its end, no other has that end. It may have had the markers of the open
-/// transactions, so the leader aborts them. Otherwise their producers' next commits would apply to them.
+/// If a replica leads although it has lost its end, no other has that end. It may have had the
+/// markers of the open transactions, so the leader aborts them. Otherwise their producers' next
+/// commits would apply to them.
 pub(crate) fn settle_lost_end(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId) {
     let Some(partition) = replicas.partitions.get_mut(&log) else {
         return;

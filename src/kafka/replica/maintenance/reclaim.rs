@@ -1,8 +1,9 @@
 //! Lets the queue server's journal make room on a full storage.
 //!
-//! The journal deletes a message with tombstones, so it must be able to write before it can free anything. While the storage of an
-//! in-sync replica is full, the leader takes only batches of tombstones. Each replica stores them in its reserve, and compacts its
-//! log at once. A tombstone is smaller than what it deletes, so each round makes room for a larger one.
+//! The journal deletes a message with tombstones, so it must be able to write before it can free
+//! anything. While the storage of an in-sync replica is full, the leader takes only batches of
+//! tombstones. Each replica stores them in its reserve, and compacts its log at once. A tombstone
+//! is smaller than what it deletes, so each round makes room for a larger one.
 
 use bytes::Bytes;
 use tabmq_base::time::{Dated, Duration, Instant};
@@ -16,13 +17,15 @@ use crate::state::partition::Partition;
 use crate::state::replicas::{Chore, Replicas};
 use crate::state::shortage::{JOURNAL_TOPIC, PAUSE, Round, Shortage, is_journal};
 
-/// How much tombstones may make the log grow before the first cleaning. Cleaning needs the rest of the reserve.
+/// How much tombstones may make the log grow before the first cleaning. Cleaning needs the rest of
+/// the reserve.
 const GROWTH_BYTES: u64 = 256 << 10;
 /// An active segment above this size is closed.
 const ACTIVE_BYTES_MAX: u64 = 128 << 10;
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
-/// True for the journal while this broker's storage is full, or that of a follower that it must wait for.
+/// True for the journal while this broker's storage is full, or that of a follower that it must
+/// wait for.
 pub(crate) fn lacks_space(replicas: &Replicas, partition: &Partition) -> bool {
     let has_full_follower = replicas
         .reclaim
@@ -46,8 +49,9 @@ pub(crate) fn leader_refuses(replicas: &Replicas, partition: &Partition, records
     !(has_room && are_tombstones(records))
 }
 
-/// True if a follower takes these records although its storage is full. Besides tombstones, these are the few batches that the
-/// leader took before it knew: no tombstone can be committed before them.
+/// True if a follower takes these records although its storage is full. Besides tombstones, these
+/// are the few batches that the leader took before it knew: no tombstone can be committed before
+/// them.
 pub(crate) fn follower_takes(
     partition: &Partition,
     records: &Bytes,

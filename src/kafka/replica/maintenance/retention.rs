@@ -1,8 +1,8 @@
 //! Deletes old records: by retention, and by DeleteRecords (key 21, KIP-107).
 //!
-//! As in Kafka, each replica applies retention to its own log, and a follower also adopts its leader's log start
-//! offset. The response to DeleteRecords waits until the log start offset of every live replica has passed the deleted
-//! records.
+//! As in Kafka, each replica applies retention to its own log, and a follower also adopts its
+//! leader's log start offset. The response to DeleteRecords waits until the log start offset of
+//! every live replica has passed the deleted records.
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::{Dated, Duration, Instant};
@@ -42,7 +42,8 @@ struct PendingDeletion {
     start: Offset,
 }
 
-/// In all logs: deletes the segments that retention no longer keeps, and the state of producers that have expired.
+/// In all logs: deletes the segments that retention no longer keeps, and the state of producers
+/// that have expired.
 pub(crate) fn retain(replicas: &mut Replicas, turn: &mut Turn<'_>) {
     replicas.chores.set(
         Chore::Retention,

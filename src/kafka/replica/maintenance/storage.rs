@@ -1,4 +1,5 @@
-//! Opens and deletes logs, takes the results of their storage operations, and tries again after failures.
+//! Opens and deletes logs, takes the results of their storage operations, and tries again after
+//! failures.
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -25,7 +26,8 @@ struct Stray {
     incarnation: u64,
     /// Problems found when it was opened. They are reported once the partition's name is known.
     reports: Vec<RecoveryReport>,
-    /// False if it has lost all its segment rows. The records before its first chunk may be lost with them.
+    /// False if it has lost all its segment rows. The records before its first chunk may be lost
+    /// with them.
     knows_start: bool,
 }
 
@@ -95,7 +97,8 @@ impl StoredLogs {
         self.strays.keys().copied().collect()
     }
 
-    /// Opens a replica with the log found in storage, or with a new one. `high_watermark`: the checkpointed one.
+    /// Opens a replica with the log found in storage, or with a new one. `high_watermark`: the
+    /// checkpointed one.
     pub(crate) fn open(
         &mut self,
         turn: &mut Turn<'_>,
@@ -134,7 +137,8 @@ impl StoredLogs {
             };
             turn.fx.event_because(reason.coded(), event);
         }
-        // With other replicas, the log may have been truncated on purpose since the checkpoint, and is filled again.
+        // With other replicas, the log may have been truncated on purpose since the checkpoint, and
+        // is filled again.
         if spec.replicas.len() == 1 {
             found.log.expect_end(high_watermark);
         }
@@ -258,8 +262,9 @@ impl StoredLogs {
                 reason,
             });
         match replicas.partitions.get_mut(&log) {
-            // A reassignment has brought the replica back meanwhile, so deleting the log again would delete the new one.
-            // Nothing of the new one is in storage yet, because operations complete in order.
+            // A reassignment has brought the replica back meanwhile, so deleting the log again
+            // would delete the new one. Nothing of the new one is in storage yet, because
+            // operations complete in order.
             Some(partition) => {
                 partition.log.truncate_fully_and_start_at(Offset::ZERO);
                 partition.log_cut();

@@ -1,6 +1,7 @@
-//! A broker's cache: the ends of its logs, from which most reads are served. When they are too large together, the
-//! oldest records leave: first what was written before the newest `KEPT_BYTES` of all logs, and else an eighth of each log.
-//! A log that is written to also drops what is minutes old, so that a trickle of records doesn't fill the cache over hours.
+//! A broker's cache: the ends of its logs, from which most reads are served. When they are too
+//! large together, the oldest records leave: first what was written before the newest `KEPT_BYTES`
+//! of all logs, and else an eighth of each log. A log that is written to also drops what is minutes
+//! old, so that a trickle of records doesn't fill the cache over hours.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
@@ -19,15 +20,17 @@ const OLD_BYTES: usize = 128 * 1024;
 const SCANNED_BYTES: usize = 4 * 1024 * 1024;
 /// with this much for each log at least, and at most.
 const CHECKPOINT_BYTES: (usize, usize) = (32 * 1024, 1024 * 1024);
-/// If a commit has more operations than this, a log that it adds less than `SHARED_BYTES` to writes a checkpoint after that
-/// many bytes. In a journal that costs no row, and opening then needs nothing but the journal.
+/// If a commit has more operations than this, a log that it adds less than `SHARED_BYTES` to writes
+/// a checkpoint after that many bytes. In a journal that costs no row, and opening then needs
+/// nothing but the journal.
 const SHARED_OPS: usize = 8;
 const SHARED_BYTES: usize = 4 * 1024;
 
 /// The logs that were written to.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Tails {
-    /// The memory of each log's end when it was last looked at, with the value of `added` after its last write; and the sum.
+    /// The memory of each log's end when it was last looked at, with the value of `added` after its
+    /// last write; and the sum.
     sizes: SortedMap<LogId, (usize, u64)>,
     size: usize,
     /// When each log's period began, and the memory that it has added since.
@@ -84,7 +87,8 @@ impl Tails {
         self.periods.remove(&id);
     }
 
-    /// `kept` gives what a log keeps, from its size and the bytes that others have added since its last write.
+    /// `kept` gives what a log keeps, from its size and the bytes that others have added since its
+    /// last write.
     fn evict(&mut self, replicas: &mut Replicas, kept: &dyn Fn(usize, usize) -> usize) {
         self.size = 0;
         for (id, (size, added)) in &mut self.sizes {

@@ -1,5 +1,5 @@
-//! Deletes the beginning of logs for the host's `reset` and `advanceTime`. Unlike DeleteRecords, it names a topic by its id,
-//! works for compacted topics too, and is applied to every replica.
+//! Deletes the beginning of logs for the host's `reset` and `advanceTime`. Unlike DeleteRecords, it
+//! names a topic by its id, works for compacted topics too, and is applied to every replica.
 
 use tabmq_base::time::{Dated, Duration};
 use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset};
@@ -18,7 +18,8 @@ pub struct Trim {
 }
 
 impl Trim {
-    /// After a reset, a consumer that is behind `offset` goes on there. Otherwise it is out of range, as after retention.
+    /// After a reset, a consumer that is behind `offset` goes on there. Otherwise it is out of
+    /// range, as after retention.
     pub fn new(log: LogId, offset: Offset, is_reset: bool) -> Self {
         Self {
             log,
@@ -63,7 +64,8 @@ pub(crate) fn led_log(partition: &Partition) -> Option<LedLog> {
     })
 }
 
-/// Does what can be done now, and keeps the rest in `trims`. Returns the followers of the logs that have got shorter.
+/// Does what can be done now, and keeps the rest in `trims`. Returns the followers of the logs that
+/// have got shorter.
 pub(crate) fn apply(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,

@@ -1,5 +1,6 @@
-//! DescribeLogDirs 1-4 (KIP-113, KIP-827) and DescribeProducers 0 (KIP-664): the logs stored here, and their producers.
-//! AlterReplicaLogDirs 1-2 (KIP-113): a replica can only stay where it is, as on a Kafka broker with one log directory.
+//! DescribeLogDirs 1-4 (KIP-113, KIP-827) and DescribeProducers 0 (KIP-664): the logs stored here,
+//! and their producers. AlterReplicaLogDirs 1-2 (KIP-113): a replica can only stay where it is, as
+//! on a Kafka broker with one log directory.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{TopicName, TopicPartition, check_topic_name};
@@ -20,7 +21,8 @@ use crate::state::replicas::Replicas;
 
 /// A broker's one database, which stands for Kafka's log directory.
 const LOG_DIR: &str = "/indexeddb";
-/// The size of a storage that the host has not measured. Such a storage is in memory, and wasm can address this much.
+/// The size of a storage that the host has not measured. Such a storage is in memory, and wasm can
+/// address this much.
 const MEMORY_BYTES: i64 = 4 << 30;
 
 /// The size of a broker's storage, as measured by its host.
@@ -32,7 +34,8 @@ pub struct Space {
     pub usable_bytes: i64,
 }
 
-/// Answers DescribeLogDirs. The offset lag of a follower is the distance of its log end from the high watermark.
+/// Answers DescribeLogDirs. The offset lag of a follower is the distance of its log end from the
+/// high watermark.
 pub(crate) fn log_dirs(
     replicas: &Replicas,
     space: Option<Space>,

@@ -1,22 +1,31 @@
 //! Fetch (key 1), versions 4-18: for consumers and for followers.
 //!
-//! - Consumers read below the high watermark, from the leader only; with `read_committed`, below the last stable offset. Then the
-//!   response names the aborted transactions, and the consumer leaves out their records (KIP-98).
-//! - Followers read up to the leader's in-memory log end. A follower fetches from its durable log end, so its fetch offset
-//!   moves the high watermark and the ISR. From v12 on the response says where the logs diverge (KIP-595).
-//! - A fetch waits until `min_bytes` are available, there is other news of a partition, or `max_wait_ms` is over. A
-//!   follower's waiting fetch is answered at once when the same follower sends another.
-//! - Responses have whole batches, but `min_bytes` counts as in Kafka, which fills a response up to its limits.
-//! - A client is never a follower. If it claims to be one that the partition does not have, it gets Kafka's error.
-//! - The broker's own fetches, for share groups, get all that storage has read, and nothing is read ahead for them.
+//! - Consumers read below the high watermark, from the leader only; with `read_committed`, below
+//!   the last stable offset. Then the response names the aborted transactions, and the consumer
+//!   leaves out their records (KIP-98).
+//! - Followers read up to the leader's in-memory log end. A follower fetches from its durable log
+//!   end, so its fetch offset moves the high watermark and the ISR. From v12 on the response says
+//!   where the logs diverge (KIP-595).
+//! - A fetch waits until `min_bytes` are available, there is other news of a partition, or
+//!   `max_wait_ms` is over. A follower's waiting fetch is answered at once when the same follower
+//!   sends another.
+//! - Responses have whole batches, but `min_bytes` counts as in Kafka, which fills a response up to
+//!   its limits.
+//! - A client is never a follower. If it claims to be one that the partition does not have, it gets
+//!   Kafka's error.
+//! - The broker's own fetches, for share groups, get all that storage has read, and nothing is read
+//!   ahead for them.
 //! - The response has at least one batch if there is one, whatever the limits (KIP-74).
-//! - From v7 on a fetcher may have a session: requests and responses then carry only what has changed (KIP-227, `session`).
-//! - If the high watermark rises and a follower's fetch has nothing else to return, the follower learns of it after a short
-//!   delay. So if it becomes leader, it knows what is committed.
-//! - Consumers below v10 can't read a topic whose `compression.type` is zstd (KIP-110). As in Kafka, they do get zstd
-//!   batches of other topics, because the broker does not examine each batch.
-//! - v13 has topic ids (KIP-516); v16 names the current leader beside an error (KIP-951). In v18 a follower may send
-//!   the high watermark it knows (KIP-1166); this leader knows it from the fetch session instead.
+//! - From v7 on a fetcher may have a session: requests and responses then carry only what has
+//!   changed (KIP-227, `session`).
+//! - If the high watermark rises and a follower's fetch has nothing else to return, the follower
+//!   learns of it after a short delay. So if it becomes leader, it knows what is committed.
+//! - Consumers below v10 can't read a topic whose `compression.type` is zstd (KIP-110). As in
+//!   Kafka, they do get zstd batches of other topics, because the broker does not examine each
+//!   batch.
+//! - v13 has topic ids (KIP-516); v16 names the current leader beside an error (KIP-951). In v18 a
+//!   follower may send the high watermark it knows (KIP-1166); this leader knows it from the fetch
+//!   session instead.
 
 use bytes::Bytes;
 
@@ -50,9 +59,11 @@ const REPLICA_STATE_VERSION: i16 = 15;
 const CURRENT_LEADER_VERSION: i16 = 16;
 /// The `isolation_level` of consumers with `read_committed`.
 pub(crate) const READ_COMMITTED: i8 = 1;
-/// Maximum bytes of records in a response: the size of a frame between brokers, less room for the other fields.
+/// Maximum bytes of records in a response: the size of a frame between brokers, less room for the
+/// other fields.
 const RESPONSE_BYTES_MAX: usize = 15 * 1024 * 1024;
-/// A response to a follower with more partitions than this is sorted by log, so that both brokers search their maps in order.
+/// A response to a follower with more partitions than this is sorted by log, so that both brokers
+/// search their maps in order.
 const SORTED_ABOVE: usize = 16;
 
 /// A fetch that waits for records.
@@ -110,7 +121,8 @@ impl Fetches {
         }
     }
 
-    /// Reads a request and completes it from its session. `None` if the request was refused as a whole and answered.
+    /// Reads a request and completes it from its session. `None` if the request was refused as a
+    /// whole and answered.
     pub(crate) fn accept(
         &mut self,
         replicas: &Replicas,

@@ -20,7 +20,8 @@ use crate::state::partition::Partition;
 use crate::state::replicas::Replicas;
 use crate::state::shortage::is_journal;
 
-/// Kafka's replica id for a reader that gets all records, but is no follower. Only brokers may use it: see `repair`.
+/// Kafka's replica id for a reader that gets all records, but is no follower. Only brokers may use
+/// it: see `repair`.
 pub(crate) const DEBUGGING_REPLICA: i32 = -2;
 
 /// One partition of a fetch request.
@@ -144,7 +145,8 @@ impl Reader {
     }
 }
 
-/// A read that continues in storage, with the limits for cutting the chunks to the requested records.
+/// A read that continues in storage, with the limits for cutting the chunks to the requested
+/// records.
 #[derive(Debug, Clone)]
 pub(crate) struct StorageRead {
     reader: Reader,
@@ -228,7 +230,8 @@ impl FetchEntry {
 
     /// The partition in a response, with an error.
     pub(crate) fn failed(&self, error: ErrorCode) -> PartitionData {
-        // Kafka refuses what its metadata lacks before it asks the replicas, and then leaves the list empty.
+        // Kafka refuses what its metadata lacks before it asks the replicas, and then leaves the
+        // list empty.
         let is_unknown = matches!(
             error,
             ErrorCode::UnknownTopicOrPartition | ErrorCode::UnknownTopicId
@@ -238,7 +241,8 @@ impl FetchEntry {
             .with_aborted_transactions(is_unknown.then(Vec::new))
     }
 
-    /// The size that the records in `data` would have if a part of the next batch filled them up to the partition's limit.
+    /// The size that the records in `data` would have if a part of the next batch filled them up to
+    /// the partition's limit.
     pub(crate) fn filled_bytes(
         &self,
         replicas: &Replicas,
@@ -258,8 +262,9 @@ impl FetchEntry {
         }
     }
 
-    /// Reads at most `left` bytes from memory; if the records are not in memory, returns the storage operation that
-    /// reads them. With `min_one` it reads at least one batch, however large.
+    /// Reads at most `left` bytes from memory; if the records are not in memory, returns the
+    /// storage operation that reads them. With `min_one` it reads at least one batch, however
+    /// large.
     pub(crate) fn read(
         &self,
         replicas: &Replicas,
@@ -270,7 +275,8 @@ impl FetchEntry {
         let follower = reader == Reader::Follower;
         let partition = self.log.and_then(|log| {
             let partition = replicas.led_in(log, self.leader_epoch)?;
-            // A suspended leader still serves followers: if another leader was elected, their epochs reveal it.
+            // A suspended leader still serves followers: if another leader was elected, their
+            // epochs reveal it.
             let serves = follower || !replicas.suspended;
             serves
                 .then_some(partition)
@@ -341,7 +347,8 @@ impl FetchEntry {
         }
     }
 
-    /// Adds the current leader to an error, if known. For versions without the field, the caller removes it.
+    /// Adds the current leader to an error, if known. For versions without the field, the caller
+    /// removes it.
     fn with_leader(&self, replicas: &Replicas, mut data: PartitionData) -> PartitionData {
         if let Some((leader, epoch)) = self.log.ok().and_then(|log| replicas.directory.leader(log))
         {
@@ -367,7 +374,8 @@ impl FetchEntry {
         (epoch < last_fetched || end < self.offset).then_some((epoch, end))
     }
 
-    /// True if this leader does not know the epoch that the fetcher read last: that was from a diverged leader.
+    /// True if this leader does not know the epoch that the fetcher read last: that was from a
+    /// diverged leader.
     fn has_unknown_epoch(&self, partition: &Partition) -> bool {
         self.last_fetched_epoch
             .is_some_and(|epoch| partition.end_offset_for_epoch(epoch).is_none())
@@ -416,14 +424,15 @@ impl FetchEntry {
         }
     }
 
-    /// True if a follower's session has not heard of the last deletion of records. DeleteRecords waits for that.
+    /// True if a follower's session has not heard of the last deletion of records. DeleteRecords
+    /// waits for that.
     fn has_old_log_start(&self, partition: &Partition, reader: Reader) -> bool {
         reader == Reader::Follower
             && (0..partition.log.log_start_offset().0).contains(&self.told.log_start)
     }
 
-    /// Puts the records that storage read into the response, and returns their chunks. `None` if the log was truncated
-    /// since.
+    /// Puts the records that storage read into the response, and returns their chunks. `None` if
+    /// the log was truncated since.
     pub(crate) fn fill(
         &self,
         replicas: &mut Replicas,
@@ -447,8 +456,8 @@ impl FetchEntry {
                 return Ok(None);
             }
         };
-        // The log has lost these records meanwhile, and no longer knows which were aborted. The empty response makes the
-        // reader fetch again.
+        // The log has lost these records meanwhile, and no longer knows which were aborted. The
+        // empty response makes the reader fetch again.
         if partition.log.truncations() != read.truncations
             || read.from < partition.log.log_start_offset()
         {
@@ -461,7 +470,8 @@ impl FetchEntry {
         data.records = Some(if read.reader == Reader::Follower {
             found.map_err(|damaged| damage::found(replicas, turn, log, damaged))?
         } else {
-            // The queue server does not wait for the second of two replicas, so the loss must be reported.
+            // The queue server does not wait for the second of two replicas, so the loss must be
+            // reported.
             let waits = !is_journal(partition) || partition.replicas.len() > 2;
             let found = found.map_err(|damaged| loss::hole(damaged, &chunks, read.up_to));
             loss::served(replicas, turn, log, read.from, found, waits)?

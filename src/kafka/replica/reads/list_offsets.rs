@@ -8,9 +8,9 @@
 //! | -5 latest tiered (KIP-1005), -6 earliest pending upload (KIP-1023) | none: there is no tiered storage |
 //! | otherwise | the first record at or after it |
 //!
-//! A new leader may know a lower high watermark than its predecessor. Until its high watermark reaches the start of its
-//! epoch, "latest" and look-ups that find nothing get OFFSET_NOT_AVAILABLE, so that offsets never seem to go back
-//! (KIP-207).
+//! A new leader may know a lower high watermark than its predecessor. Until its high watermark
+//! reaches the start of its epoch, "latest" and look-ups that find nothing get
+//! OFFSET_NOT_AVAILABLE, so that offsets never seem to go back (KIP-207).
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::{LeaderEpoch, LogId, Offset};

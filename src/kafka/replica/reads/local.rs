@@ -30,8 +30,8 @@ struct Waiting {
 }
 
 impl LocalReads {
-    /// Reads a partition that this broker leads. Reads up to the log end, so uncommitted records are included. Returns
-    /// at least one batch if there is one.
+    /// Reads a partition that this broker leads. Reads up to the log end, so uncommitted records
+    /// are included. Returns at least one batch if there is one.
     pub(crate) fn read(
         &mut self,
         replicas: &mut Replicas,

@@ -1,4 +1,5 @@
-//! Requests that read logs: Fetch with its sessions, ListOffsets, descriptions, and the coordinators' reads.
+//! Requests that read logs: Fetch with its sessions, ListOffsets, descriptions, and the
+//! coordinators' reads.
 
 pub(crate) mod describe;
 pub(crate) mod fetch;

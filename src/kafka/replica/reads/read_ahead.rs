@@ -1,9 +1,10 @@
-//! Reads ahead for consumers and followers that read a partition in sequence from storage because they are far behind.
-//! Their next fetch finds its records in memory, or at least being read, instead of waiting for storage each time.
+//! Reads ahead for consumers and followers that read a partition in sequence from storage because
+//! they are far behind. Their next fetch finds its records in memory, or at least being read,
+//! instead of waiting for storage each time.
 //!
-//! After each fetch served from storage, the records that were read but not sent are kept. If they are not enough for
-//! two more fetches of the same size, more is read at once. All streams together keep at most `BYTES_MAX`; the least
-//! recently used one is dropped first.
+//! After each fetch served from storage, the records that were read but not sent are kept. If they
+//! are not enough for two more fetches of the same size, more is read at once. All streams together
+//! keep at most `BYTES_MAX`; the least recently used one is dropped first.
 
 use std::collections::VecDeque;
 
@@ -38,7 +39,8 @@ struct Stream {
     /// Bytes of the chunks, including those being read.
     size: usize,
     reading: bool,
-    /// A fetch has its chunks, and returns those that it does not send. Until then the stream has a gap.
+    /// A fetch has its chunks, and returns those that it does not send. Until then the stream has a
+    /// gap.
     lent: bool,
     /// The fetch that waits for the read under way, and the index of its entry.
     waiter: Option<(u64, usize)>,
@@ -96,7 +98,8 @@ impl ReadAhead {
             .find(|stream| stream.lent && stream.log == log && stream.next == from)
     }
 
-    /// A fetch got the records from `from` to `next` out of `chunks`. Keeps the rest, and reads more if needed.
+    /// A fetch got the records from `from` to `next` out of `chunks`. Keeps the rest, and reads
+    /// more if needed.
     pub fn read_on(
         &mut self,
         replicas: &mut Replicas,
@@ -145,7 +148,8 @@ impl ReadAhead {
         }
     }
 
-    /// Storage has completed a read-ahead. Returns the fetch that waits for it, if there is one, and the result for it.
+    /// Storage has completed a read-ahead. Returns the fetch that waits for it, if there is one,
+    /// and the result for it.
     pub fn ended(&mut self, id: u64, result: IoResult) -> Option<((u64, usize), IoResult)> {
         let at = self.streams.iter().position(|stream| stream.id == id)?;
         let mut stream = self.streams.remove(at).filter(|stream| !stream.lent)?;
@@ -167,7 +171,8 @@ impl ReadAhead {
                     ..stream
                 });
             }
-            // The read failed and nobody waits for it: the next fetch reads for itself, and gets the error.
+            // The read failed and nobody waits for it: the next fetch reads for itself, and gets
+            // the error.
             (None, _) => {}
         }
         None
@@ -187,8 +192,8 @@ impl ReadAhead {
     }
 }
 
-/// The offset after a chunk's last record. For a damaged chunk it is the largest offset, so that the reader finds the
-/// damage and does not skip it.
+/// The offset after a chunk's last record. For a damaged chunk it is the largest offset, so that
+/// the reader finds the damage and does not skip it.
 fn end_of(chunk: &Chunk) -> Offset {
     let next = |found: Result<(BatchHeader, _), _>| {
         found.map_or(Offset(i64::MAX), |(h, _)| h.next_offset())

@@ -1,5 +1,5 @@
-//! Fetch sessions (KIP-227): the broker remembers a fetcher's partitions and the last offsets sent for each, so that
-//! requests and responses contain only changes.
+//! Fetch sessions (KIP-227): the broker remembers a fetcher's partitions and the last offsets sent
+//! for each, so that requests and responses contain only changes.
 //!
 //! | a request with session id, epoch | does |
 //! |---|---|
@@ -10,17 +10,19 @@
 //! | unknown id | FETCH_SESSION_ID_NOT_FOUND |
 //! | id, with topic names in a session that uses topic ids, or the reverse | FETCH_SESSION_TOPIC_ID_ERROR |
 //!
-//! There are `max.incremental.fetch.session.cache.slots`. If all are taken, a new session replaces one that has not
-//! been used for two minutes. If there is none, it replaces a less important one that is older than two minutes:
-//! consumers' sessions are less important than followers', smaller ones less than larger ones. (For a follower's new
-//! session, a consumer's may be younger.) Otherwise the fetcher gets session id 0 and has no session.
+//! There are `max.incremental.fetch.session.cache.slots`. If all are taken, a new session replaces
+//! one that has not been used for two minutes. If there is none, it replaces a less important one
+//! that is older than two minutes: consumers' sessions are less important than followers', smaller
+//! ones less than larger ones. (For a follower's new session, a consumer's may be younger.)
+//! Otherwise the fetcher gets session id 0 and has no session.
 //!
-//! An incremental response contains a partition if it has records, an error or a diverging epoch, or if its high
-//! watermark or log start offset has changed since the last response. A partition that returned records moves to the
-//! back of the queue, so that every partition gets its turn despite `fetch.max.bytes`.
+//! An incremental response contains a partition if it has records, an error or a diverging epoch,
+//! or if its high watermark or log start offset has changed since the last response. A partition
+//! that returned records moves to the back of the queue, so that every partition gets its turn
+//! despite `fetch.max.bytes`.
 //!
-//! The broker's work is incremental too. A fetch visits only the session's *busy* partitions. One that has nothing to tell is
-//! idle until a request names it or it changes (`wake`).
+//! The broker's work is incremental too. A fetch visits only the session's *busy* partitions. One
+//! that has nothing to tell is idle until a request names it or it changes (`wake`).
 
 use tabmq_base::rng::Rng;
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -36,12 +38,13 @@ use crate::purgatory::OperationId;
 use crate::state::partition::Partition;
 use crate::state::replicas::Replicas;
 
-/// A session may be replaced if it has not been used for this long, or by a more important one if it is older than this
-/// (Kafka's `MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS`).
+/// A session may be replaced if it has not been used for this long, or by a more important one if
+/// it is older than this (Kafka's `MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS`).
 const EVICTION: Duration = Duration::from_secs(120);
 
-/// How long a higher high watermark waits to travel to a follower together with other news, and the number of a session's
-/// partitions for which it waits that long again. A response for many partitions costs much, and their producers take longer.
+/// How long a higher high watermark waits to travel to a follower together with other news, and the
+/// number of a session's partitions for which it waits that long again. A response for many
+/// partitions costs much, and their producers take longer.
 const HIGH_WATERMARK_DELAY: Duration = Duration::from_millis(20);
 const PARTITIONS_EACH_DELAY: usize = 32;
 
@@ -123,8 +126,8 @@ impl FetchSessions {
         }
     }
 
-    /// Applies a request to its session. `named`, `forgotten`: the partitions in the request. Returns the partitions to
-    /// fetch, in order, each with the log that `resolve` has given it.
+    /// Applies a request to its session. `named`, `forgotten`: the partitions in the request.
+    /// Returns the partitions to fetch, in order, each with the log that `resolve` has given it.
     pub(crate) fn take(
         &mut self,
         now: Instant,
@@ -236,7 +239,8 @@ impl FetchSessions {
             .filter(|session| session.round == round)
     }
 
-    /// A partition may have changed, or is gone. `tell` gets the fetches that have waited, and have news of it.
+    /// A partition may have changed, or is gone. `tell` gets the fetches that have waited, and have
+    /// news of it.
     pub(crate) fn wake(
         &mut self,
         log: LogId,
@@ -345,7 +349,8 @@ impl FetchSessions {
         let Some(slot) = partitions.slot_of(&entry.name()) else {
             return entry.told.is_news(data);
         };
-        // If a later fetch has named or removed the partition, the state at the time of this fetch counts.
+        // If a later fetch has named or removed the partition, the state at the time of this fetch
+        // counts.
         let Some(cached) = partitions
             .get_mut(slot)
             .filter(|cached| cached.round <= round)

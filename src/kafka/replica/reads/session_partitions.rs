@@ -16,7 +16,8 @@ pub(crate) struct Slot(usize);
 #[derive(Debug, Clone)]
 pub(crate) struct Cached {
     pub(crate) entry: FetchEntry,
-    /// The round of the fetch that named the partition last. Responses to earlier fetches don't update its state.
+    /// The round of the fetch that named the partition last. Responses to earlier fetches don't
+    /// update its state.
     pub(crate) round: u64,
     pub(crate) is_busy: bool,
     /// Its place in the order in which partitions are served.
@@ -58,7 +59,8 @@ impl SessionPartitions {
         self.slots.get_mut(slot.0)?.as_mut()
     }
 
-    /// Adds a partition that the request of this round names, or updates it without changing its place. It is busy then.
+    /// Adds a partition that the request of this round names, or updates it without changing its
+    /// place. It is busy then.
     pub(crate) fn put(&mut self, entry: FetchEntry, round: u64) -> Slot {
         let name = entry.name();
         if let Some(slot) = self.slot_of(&name)

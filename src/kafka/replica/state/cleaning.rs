@@ -60,7 +60,8 @@ impl Cleaning {
         self.0 = log.is_cleaning().then_some(UnderWay { dirt, told: None });
     }
 
-    /// Aborts the cleaning if the topic's new configs don't call for it, as Kafka does when `cleanup.policy` changes.
+    /// Aborts the cleaning if the topic's new configs don't call for it, as Kafka does when
+    /// `cleanup.policy` changes.
     pub(crate) fn reconsider(
         &mut self,
         tp: &TopicPartition,

@@ -1,5 +1,5 @@
-//! The partitions and live brokers of the cluster, as this broker knows them: names and ids of partitions, their
-//! leaders, and the brokers that may join an ISR.
+//! The partitions and live brokers of the cluster, as this broker knows them: names and ids of
+//! partitions, their leaders, and the brokers that may join an ISR.
 
 use tabmq_base::config::InternalTopic;
 use tabmq_base::mutation::{Mutation, mutated};

@@ -1,5 +1,5 @@
-//! Sends ISR changes to the controller (`AlterPartition`, KIP-497). One request is in flight at a time; it has all
-//! changes that waited, and is repeated until the controller has decided.
+//! Sends ISR changes to the controller (`AlterPartition`, KIP-497). One request is in flight at a
+//! time; it has all changes that waited, and is repeated until the controller has decided.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
@@ -61,7 +61,8 @@ impl IsrChanges {
         }
     }
 
-    /// Sets the controller, and sends the proposals to it at once. False if the controller is the same as before.
+    /// Sets the controller, and sends the proposals to it at once. False if the controller is the
+    /// same as before.
     pub(crate) fn set_controller(&mut self, controller: Option<BrokerId>) -> bool {
         let changed = self.controller != controller;
         if changed {

@@ -1,5 +1,6 @@
-//! The batches that a repair keeps of a log that it truncates, because the leader can't read them. They are stored as the
-//! small value `repair/LOG`, which is emptied when the replica is in sync again. The storage's version guards the format.
+//! The batches that a repair keeps of a log that it truncates, because the leader can't read them.
+//! They are stored as the small value `repair/LOG`, which is emptied when the replica is in sync
+//! again. The storage's version guards the format.
 //!
 //! ```text
 //! for each run of batches:

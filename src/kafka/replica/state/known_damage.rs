@@ -12,9 +12,11 @@ use super::kept::KeptBatches;
 pub(crate) struct KnownDamage {
     /// The offset from which the replica must fetch the log again.
     pub(crate) first_offset: Option<Offset>,
-    /// True if committed records may be missing at the end of the log, until the replica is in sync again.
+    /// True if committed records may be missing at the end of the log, until the replica is in sync
+    /// again.
     pub(crate) has_lost_end: bool,
-    /// True while the replica follows with its damage, outside the ISR. It fetches nothing until `repair` is done with it.
+    /// True while the replica follows with its damage, outside the ISR. It fetches nothing until
+    /// `repair` is done with it.
     pub(crate) awaits_repair: bool,
     /// True if a repair has failed, because the leader lacked the same records.
     pub(crate) is_shared: bool,
@@ -26,7 +28,8 @@ pub(crate) struct KnownDamage {
     pub(crate) lost: SortedSet<(Offset, Offset)>,
     /// Set until the replica leads, or is in sync with a leader.
     pub(crate) lost_end: Option<LostEnd>,
-    /// Transactions without a marker that the leader has aborted in this epoch, until they are reported.
+    /// Transactions without a marker that the leader has aborted in this epoch, until they are
+    /// reported.
     pub(crate) stale: Vec<(LeaderEpoch, Range<Offset>)>,
 }
 
@@ -38,8 +41,8 @@ pub(crate) struct LostEnd {
 }
 
 impl KnownDamage {
-    /// The damage of a log that was just opened, as far as other replicas can repair it. `high_watermark`: the
-    /// checkpointed one.
+    /// The damage of a log that was just opened, as far as other replicas can repair it.
+    /// `high_watermark`: the checkpointed one.
     pub(crate) fn at_opening(
         log: &mut PartitionLog,
         high_watermark: Offset,
@@ -54,7 +57,8 @@ impl KnownDamage {
             log.truncate_to(hole.start);
         }
         let has_lost_end = log.log_end_offset() < end.max(high_watermark);
-        // A power cut hits all replicas, and their last checkpoints may be older than what it takes.
+        // A power cut hits all replicas, and their last checkpoints may be older than what it
+        // takes.
         let stored = if log.had_short_files() {
             end.max(high_watermark)
         } else {

@@ -1,15 +1,18 @@
-//! A leader's state: how far each follower has fetched, and the ISR that the leader has proposed to the controller.
+//! A leader's state: how far each follower has fetched, and the ISR that the leader has proposed to
+//! the controller.
 //!
-//! There are up to two ISRs (KIP-497): the *committed* one is in the metadata log; a *pending* one has been proposed to the
-//! controller, and its outcome is unknown. Until it is known, the high watermark waits for the union of both (the *maximal*
-//! ISR), and `min.insync.replicas` counts only the committed one. Either outcome is then safe.
+//! There are up to two ISRs (KIP-497): the *committed* one is in the metadata log; a *pending* one
+//! has been proposed to the controller, and its outcome is unknown. Until it is known, the high
+//! watermark waits for the union of both (the *maximal* ISR), and `min.insync.replicas` counts only
+//! the committed one. Either outcome is then safe.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerEpoch, BrokerId, Offset};
 
-/// After a failed write, the leader trusts a follower's fetch offset again from this fetch on. A follower has at most two
-/// fetches in flight, so it sent the third one after it had processed every response from before the failure.
+/// After a failed write, the leader trusts a follower's fetch offset again from this fetch on. A
+/// follower has at most two fetches in flight, so it sent the third one after it had processed
+/// every response from before the failure.
 const FETCHES_UNTIL_BELIEVED: u32 = 3;
 
 /// Lasts for one leader epoch, or several in a row with the same leader.
@@ -20,16 +23,17 @@ pub(crate) struct Leader {
     /// The ISR proposed to the controller.
     pub(crate) pending_isr: Option<Vec<BrokerId>>,
     followers: SortedMap<BrokerId, FollowerProgress>,
-    /// Followers that may have records which a failed write removed from this leader's log, with the number of their
-    /// fetches since. While there is one, nothing may be appended: the logs would have different records at the same
-    /// offsets and epoch.
+    /// Followers that may have records which a failed write removed from this leader's log, with
+    /// the number of their fetches since. While there is one, nothing may be appended: the logs
+    /// would have different records at the same offsets and epoch.
     ahead: SortedMap<BrokerId, u32>,
 }
 
 /// The progress of one follower.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct FollowerProgress {
-    /// Its durable log end offset, which is the offset of its last fetch. `None` before its first fetch from this leader.
+    /// Its durable log end offset, which is the offset of its last fetch. `None` before its first
+    /// fetch from this leader.
     pub(crate) log_end: Option<Offset>,
     /// Its log start offset, from its last fetch.
     pub(crate) log_start: Option<Offset>,
@@ -68,7 +72,8 @@ pub(crate) struct FollowerFetch {
 }
 
 impl Leader {
-    /// Begins leadership. Members of the ISR have `replica.lag.time.max.ms` from now for their first fetch.
+    /// Begins leadership. Members of the ISR have `replica.lag.time.max.ms` from now for their
+    /// first fetch.
     pub(crate) fn new(
         now: Instant,
         epoch_start: Offset,
@@ -103,7 +108,8 @@ impl Leader {
         self.ahead.retain(|id, _| self.followers.contains_key(id));
     }
 
-    /// Begins a new leader epoch with the same leader. Records of the old epoch differ by their epoch.
+    /// Begins a new leader epoch with the same leader. Records of the old epoch differ by their
+    /// epoch.
     pub(crate) fn new_epoch(&mut self, now: Instant, epoch_start: Offset, isr: &[BrokerId]) {
         self.epoch_start = epoch_start;
         self.pending_isr = None;
@@ -150,8 +156,9 @@ impl Leader {
         }
     }
 
-    /// A fetch session skips a partition of which an in-sync follower has everything. This counts that follower's latest
-    /// fetch for the partition all the same, up to the first call after the log has grown.
+    /// A fetch session skips a partition of which an in-sync follower has everything. This counts
+    /// that follower's latest fetch for the partition all the same, up to the first call after the
+    /// log has grown.
     pub(crate) fn count_skipped_fetches(
         &mut self,
         fetched_at: &SortedMap<BrokerId, Instant>,
@@ -189,13 +196,15 @@ impl Leader {
         }
     }
 
-    /// True while a follower may have records that this leader has lost. Nothing may be appended then.
+    /// True while a follower may have records that this leader has lost. Nothing may be appended
+    /// then.
     pub(crate) fn followers_ahead(&self) -> bool {
         !self.ahead.is_empty()
     }
 
-    /// True if such a follower is silent and has left the ISR. It may be away for long, and come back with those
-    /// records. Only a new leader epoch distinguishes them from what is appended from now on.
+    /// True if such a follower is silent and has left the ISR. It may be away for long, and come
+    /// back with those records. Only a new leader epoch distinguishes them from what is appended
+    /// from now on.
     pub(crate) fn is_stuck(&self, now: Instant, isr: &[BrokerId], lag_max: Duration) -> bool {
         let gone = |(id, follower): (&BrokerId, &FollowerProgress)| {
             self.ahead.contains_key(id) && !isr.contains(id) && follower.is_silent(now, lag_max)

@@ -1,4 +1,5 @@
-//! The state that all parts share: the replicas on this broker, and the cluster's partitions and brokers.
+//! The state that all parts share: the replicas on this broker, and the cluster's partitions and
+//! brokers.
 
 pub(crate) mod cleaning;
 pub(crate) mod directory;

@@ -52,7 +52,8 @@ pub(crate) struct RoleTransition {
 /// Which waiting requests a change of a replica may concern.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Concerns {
-    /// None: requests wait only for a leader, and they were answered when this replica ceased to be one.
+    /// None: requests wait only for a leader, and they were answered when this replica ceased to be
+    /// one.
     Nothing,
     /// All but those that wait for acknowledgements.
     Readers,
@@ -82,10 +83,11 @@ pub(crate) struct Partition {
     progress_told: Option<(Offset, Offset, Offset, Offset)>,
     /// The result of `led` at the last `led_changed`.
     led_told: Option<Option<(LeaderEpoch, Offset, Offset)>>,
-    /// What decides appends, at the last `concerns`: the leader epoch, the high watermark and the durable end. `Some(None)`
-    /// unless this broker led.
+    /// What decides appends, at the last `concerns`: the leader epoch, the high watermark and the
+    /// durable end. `Some(None)` unless this broker led.
     acks_told: Option<Option<(LeaderEpoch, Offset, Offset)>>,
-    /// In the last event: the active segment's base, and the number and total bytes of the closed ones.
+    /// In the last event: the active segment's base, and the number and total bytes of the closed
+    /// ones.
     segments_told: Option<(Offset, usize, u64)>,
     pub(crate) damage: KnownDamage,
 }
@@ -124,7 +126,8 @@ impl Partition {
         }
     }
 
-    /// Takes the role in `spec`. The caller has checked that `spec` is not older than the current state.
+    /// Takes the role in `spec`. The caller has checked that `spec` is not older than the current
+    /// state.
     pub(crate) fn apply(
         &mut self,
         now: Instant,
@@ -135,8 +138,8 @@ impl Partition {
         let new_epoch = fresh || spec.leader_epoch > self.leader_epoch;
         let changed = new_epoch || spec.leader != self.leader;
         let led = matches!(self.role, Role::Leader(_)).then_some(self.leader_epoch);
-        // If an epoch was missed, another broker may have led in it, and followers may have truncated records that this
-        // leader counts as theirs.
+        // If an epoch was missed, another broker may have led in it, and followers may have
+        // truncated records that this leader counts as theirs.
         let next = fresh || spec.leader_epoch <= self.leader_epoch.next();
         if new_epoch || spec.partition_epoch > self.partition_epoch {
             self.isr = spec.isr.clone();
@@ -206,15 +209,17 @@ impl Partition {
             .reconsider(&self.tp, &mut self.log, &self.config, fx);
     }
 
-    /// Call this when a cleaning has begun. A replica that is out of sync may have a record, but not yet its tombstone. If that
-    /// expired here, the record would return when the replica leads. Kafka allows that, but here one sleep outlasts the retention.
+    /// Call this when a cleaning has begun. A replica that is out of sync may have a record, but
+    /// not yet its tombstone. If that expired here, the record would return when the replica leads.
+    /// Kafka allows that, but here one sleep outlasts the retention.
     pub(crate) fn keep_tombstones_for_absent_replicas(&mut self) {
         if self.isr.len() < self.replicas.len() {
             keep_tombstones(&mut self.log);
         }
     }
 
-    /// The news for the coordinator when this broker stops leading a partition of an internal topic.
+    /// The news for the coordinator when this broker stops leading a partition of an internal
+    /// topic.
     pub(crate) fn resignation(&self) -> Option<RoleChange> {
         let (tp, epoch) = (self.tp.clone(), self.leader_epoch);
         is_internal(&self.tp.topic).then_some(RoleChange::Resigned { tp, epoch })
@@ -249,8 +254,9 @@ impl Partition {
         })
     }
 
-    /// Where a consumer reads that asks for `offset`. It passes over what a reset has deleted, as over a gap that compaction
-    /// has left. If it were out of range, `auto.offset.reset=latest` would make it miss the next test's records.
+    /// Where a consumer reads that asks for `offset`. It passes over what a reset has deleted, as
+    /// over a gap that compaction has left. If it were out of range, `auto.offset.reset=latest`
+    /// would make it miss the next test's records.
     pub(crate) fn read_offset(&self, offset: Offset) -> Offset {
         if offset < Offset::ZERO {
             offset
@@ -268,7 +274,8 @@ impl Partition {
     /// Which requests the changes since the last call may concern.
     pub(crate) fn concerns(&mut self, is_suspended: bool) -> Concerns {
         if is_suspended {
-            // Its broker acknowledges nothing now, so the first call after that concerns all, whatever it finds.
+            // Its broker acknowledges nothing now, so the first call after that concerns all,
+            // whatever it finds.
             self.acks_told = None;
             return Concerns::All;
         }
@@ -314,7 +321,8 @@ impl Partition {
     pub(crate) fn segments_event(&mut self) -> Option<ClusterEvent> {
         let segments = self.log.segments();
         let (active, closed) = segments.split_last()?;
-        // Rolling and truncation change the active segment; deletion and compaction change the size of the closed ones.
+        // Rolling and truncation change the active segment; deletion and compaction change the size
+        // of the closed ones.
         let now = (
             active.base,
             closed.len(),
@@ -359,8 +367,8 @@ impl Partition {
         }
     }
 
-    /// The offset at which consumers stop reading (exclusive): the high watermark, or for `read_committed` the last stable
-    /// offset.
+    /// The offset at which consumers stop reading (exclusive): the high watermark, or for
+    /// `read_committed` the last stable offset.
     pub(crate) fn readable_end(&self, read_committed: bool) -> Offset {
         match read_committed {
             true => self.log.last_stable_offset(self.high_watermark),
@@ -373,8 +381,8 @@ impl Partition {
         self.config.min_insync_replicas.min(self.replicas.len())
     }
 
-    /// True while the committed ISR is smaller than `min.insync.replicas`: acks=all is refused and the high watermark
-    /// stands still (KIP-966).
+    /// True while the committed ISR is smaller than `min.insync.replicas`: acks=all is refused and
+    /// the high watermark stands still (KIP-966).
     pub(crate) fn is_under_min_isr(&self) -> bool {
         self.isr.len() < self.min_insync_replicas() && !mutated(Mutation::IgnoreMinIsr)
     }
@@ -419,8 +427,9 @@ impl Partition {
             .map_err(AppendRefusal::Log)
     }
 
-    /// The result of an append in `epoch` whose records end at `required` (exclusive); `None` while it is undecided. With
-    /// `acks_all` the high watermark must reach `required`, otherwise the leader's durable end.
+    /// The result of an append in `epoch` whose records end at `required` (exclusive); `None` while
+    /// it is undecided. With `acks_all` the high watermark must reach `required`, otherwise the
+    /// leader's durable end.
     pub(crate) fn acknowledgement(
         &self,
         required: Offset,
@@ -450,8 +459,8 @@ impl Partition {
         })
     }
 
-    /// The end of the largest epoch at or below `epoch`, with that epoch (KIP-101, KIP-279). An epoch that has begun
-    /// but holds no record yet ends where the log ends.
+    /// The end of the largest epoch at or below `epoch`, with that epoch (KIP-101, KIP-279). An
+    /// epoch that has begun but holds no record yet ends where the log ends.
     pub(crate) fn end_offset_for_epoch(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {
         let Some(leader) = self.leading() else {
             return self.log.end_offset_for_epoch(epoch);
@@ -492,7 +501,8 @@ impl Partition {
         })
     }
 
-    /// The ISR to propose so that `follower` joins. `None` if it can't join, or while another proposal is pending.
+    /// The ISR to propose so that `follower` joins. `None` if it can't join, or while another
+    /// proposal is pending.
     pub(crate) fn expanded_isr(&self, follower: BrokerId) -> Option<Vec<BrokerId>> {
         let leader = self.leading()?;
         let end = leader.follower(follower)?.log_end?;
@@ -503,8 +513,8 @@ impl Partition {
         joins.then(|| self.isr.iter().copied().chain([follower]).collect())
     }
 
-    /// The ISR to propose so that followers which lag by more than `lag_max` leave. `None` if there are none, or while
-    /// another proposal is pending.
+    /// The ISR to propose so that followers which lag by more than `lag_max` leave. `None` if there
+    /// are none, or while another proposal is pending.
     pub(crate) fn shrunk_isr(&self, now: Instant, lag_max: Duration) -> Option<Vec<BrokerId>> {
         let leader = self.leading()?;
         if leader.pending_isr.is_some() {
@@ -520,10 +530,11 @@ impl Partition {
         (isr.len() < self.isr.len()).then_some(isr)
     }
 
-    /// Raises the high watermark to the smallest durable end of the replicas that count. True if it moved.
+    /// Raises the high watermark to the smallest durable end of the replicas that count. True if it
+    /// moved.
     ///
-    /// Followers outside the ISR count if they keep up. Otherwise, under a steady load, they could never reach the high
-    /// watermark and join the ISR.
+    /// Followers outside the ISR count if they keep up. Otherwise, under a steady load, they could
+    /// never reach the high watermark and join the ISR.
     pub(crate) fn advance_high_watermark(
         &mut self,
         now: Instant,
@@ -576,8 +587,8 @@ impl Partition {
         }
     }
 
-    /// True if the whole log is durable. Only then may a follower fetch, because its fetch offset tells the leader what
-    /// it has in storage.
+    /// True if the whole log is durable. Only then may a follower fetch, because its fetch offset
+    /// tells the leader what it has in storage.
     pub(crate) fn is_settled(&self) -> bool {
         let settled = self.log.end_is_idle()
             && !self.log.is_truncating()

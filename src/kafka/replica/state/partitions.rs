@@ -5,7 +5,8 @@ use tabmq_base::types::{LogId, PartitionIndex};
 
 use super::partition::Partition;
 
-/// Each topic's replicas by their index, under the id of its first log: a request for many partitions needs no search for each.
+/// Each topic's replicas by their index, under the id of its first log: a request for many
+/// partitions needs no search for each.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Partitions(SortedMap<LogId, Vec<Option<Box<Partition>>>>);
 

@@ -1,8 +1,10 @@
-//! The state that all handlers of this crate share: the replicas on this broker, and the cluster's partitions and
-//! brokers. Each handler owns its waiting requests, and is called with `&mut Replicas` and `&mut Turn`.
+//! The state that all handlers of this crate share: the replicas on this broker, and the cluster's
+//! partitions and brokers. Each handler owns its waiting requests, and is called with
+//! `&mut Replicas` and `&mut Turn`.
 //!
-//! A handler that changes a partition adds it to `touched`. At the end of the turn `ReplicaManager::finish` raises the
-//! partition's high watermark and wakes the requests that wait for it.
+//! A handler that changes a partition adds it to `touched`. At the end of the turn
+//! `ReplicaManager::finish` raises the partition's high watermark and wakes the requests that wait
+//! for it.
 
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -53,7 +55,8 @@ pub(crate) enum IoFor {
     Lookup(u64),
     /// A read for a coordinator.
     Local(LocalReadId),
-    /// A read or write that a repair waits for, with the id of its last fetch. `None` if nothing waits.
+    /// A read or write that a repair waits for, with the id of its last fetch. `None` if nothing
+    /// waits.
     Repair(Option<RequestId>),
     /// The high watermark checkpoint.
     Checkpoint,
@@ -139,7 +142,8 @@ pub(crate) struct Replicas {
     pub(crate) chores: Timers<Chore>,
     /// Partitions changed in this turn.
     pub(crate) touched: SortedSet<LogId>,
-    /// The partitions led here that the next check of ISRs visits: those that have changed, or have a follower that lags.
+    /// The partitions led here that the next check of ISRs visits: those that have changed, or have
+    /// a follower that lags.
     pub(crate) to_check: SortedSet<LogId>,
     /// Role changes of internal topics' partitions, for the coordinators.
     pub(crate) role_changes: Vec<RoleChange>,
@@ -150,7 +154,8 @@ pub(crate) struct Replicas {
     /// The storage refuses clients' records because it is full.
     pub(crate) storage_full: bool,
     pub(crate) reclaim: Reclaim,
-    /// The bytes that followers have put into the reserve since the storage became full: see `follower::tail`.
+    /// The bytes that followers have put into the reserve since the storage became full: see
+    /// `follower::tail`.
     pub(crate) tail_bytes: usize,
     /// The message with which a full storage refuses records.
     pub(crate) storage_full_message: Option<String>,
@@ -279,8 +284,8 @@ impl Replicas {
         Some(partition)
     }
 
-    /// Raises a partition's high watermark, and emits an event with the replica's offsets. Returns the partition if its
-    /// high watermark has moved.
+    /// Raises a partition's high watermark, and emits an event with the replica's offsets. Returns
+    /// the partition if its high watermark has moved.
     /// The offset is its previous high watermark.
     pub(crate) fn advance(
         &mut self,

@@ -1,4 +1,5 @@
-//! The state of the queue server's journal on a full storage, and when it is cleaned next. `reclaim` acts on it.
+//! The state of the queue server's journal on a full storage, and when it is cleaned next.
+//! `reclaim` acts on it.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::{Duration, Instant};
@@ -8,11 +9,13 @@ use tabmq_log::Reclaiming;
 use super::partition::Partition;
 
 pub(crate) const JOURNAL_TOPIC: &str = "__queues";
-/// A follower whose storage is full fetches with this `max_bytes`, by which its leader knows. Fetch has no field for that.
+/// A follower whose storage is full fetches with this `max_bytes`, by which its leader knows. Fetch
+/// has no field for that.
 pub(crate) const FULL_FETCH_BYTES: i32 = (2 << 20) - 7;
 /// The room for tombstones after a cleaning, however little it has freed.
 const GROWTH_BYTES_MIN: u64 = 16 << 10;
-/// The least time before a cleaning. The server trims the log meanwhile if it can, which costs much less.
+/// The least time before a cleaning. The server trims the log meanwhile if it can, which costs much
+/// less.
 pub(crate) const PAUSE: Duration = Duration::from_secs(2);
 
 /// The followers whose storage is full, and the current shortage.
@@ -31,7 +34,8 @@ pub(crate) struct Shortage {
     pub(crate) round: Option<Round>,
     pub(crate) last: Option<Round>,
     pub(crate) next_at: Instant,
-    /// A storage without a reserve seems to have room until its next write fails, so a short break does not end the shortage.
+    /// A storage without a reserve seems to have room until its next write fails, so a short break
+    /// does not end the shortage.
     pub(crate) seen_at: Instant,
 }
 

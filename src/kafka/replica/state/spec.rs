@@ -1,5 +1,5 @@
-//! The types in which the broker describes the cluster to its replicas, and the replicas describe role changes to the
-//! coordinators.
+//! The types in which the broker describes the cluster to its replicas, and the replicas describe
+//! role changes to the coordinators.
 
 use bytes::Bytes;
 
@@ -40,7 +40,8 @@ impl PartitionSpec {
     }
 }
 
-/// A broker that is registered, unfenced and not shutting down: it may join an ISR (KIP-841, KIP-903).
+/// A broker that is registered, unfenced and not shutting down: it may join an ISR (KIP-841,
+/// KIP-903).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LiveBroker {
     /// The broker's id.
@@ -55,7 +56,8 @@ pub struct LiveBroker {
     pub rack: Option<String>,
 }
 
-/// A transaction's marker that was appended to a partition of an internal topic, for the topic's coordinator.
+/// A transaction's marker that was appended to a partition of an internal topic, for the topic's
+/// coordinator.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MarkerWritten {
     /// The partition.
@@ -68,7 +70,8 @@ pub struct MarkerWritten {
     pub commit: bool,
 }
 
-/// A change of this broker's role in a partition of an internal topic. Coordinators load and unload their state by it.
+/// A change of this broker's role in a partition of an internal topic. Coordinators load and unload
+/// their state by it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RoleChange {
     /// This broker has become the leader.

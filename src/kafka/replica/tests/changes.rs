@@ -47,7 +47,8 @@ fn logs_that_diverged_in_several_epochs_become_equal() {
     cluster.produce_and_wait(1, &tp, -1, &["a"]);
     cluster.run_for(600);
     cluster.set_cut(1, 2, true);
-    // Unclean elections: the two brokers lead in turn, each alone, in epochs that the other does not see.
+    // Unclean elections: the two brokers lead in turn, each alone, in epochs that the other does
+    // not see.
     cluster.elect(&tp, Some(1), &[1]);
     cluster.produce_and_wait(1, &tp, 1, &["x1", "x2"]);
     cluster.elect(&tp, Some(2), &[2]);

@@ -172,7 +172,8 @@ fn zstd_topics_are_refused_to_versions_without_zstd() {
         0
     );
 
-    // Refused if the topic's own codec is zstd. If its producers chose zstd, old versions get the batches, as in Kafka.
+    // Refused if the topic's own codec is zstd. If its producers chose zstd, old versions get the
+    // batches, as in Kafka.
     for (codec, version, code) in [
         (
             Some(Compression::Zstd),

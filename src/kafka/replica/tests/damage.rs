@@ -1,5 +1,5 @@
-//! Damaged storage: readers get no wrong records, an event is emitted, and other replicas restore the
-//! records.
+//! Damaged storage: readers get no wrong records, an event is emitted, and other replicas restore
+//! the records.
 
 use std::ops::Range;
 
@@ -224,7 +224,8 @@ fn a_damaged_leader_leads_if_it_is_elected_again() {
     );
 }
 
-/// Broker 1 has found its first record damaged. Broker 2, which is to lead next, can't read the `unreadable` ones.
+/// Broker 1 has found its first record damaged. Broker 2, which is to lead next, can't read the
+/// `unreadable` ones.
 fn both_damaged(
     record_bytes: usize,
     unreadable: Range<i64>,

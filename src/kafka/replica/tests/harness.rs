@@ -1,4 +1,5 @@
-//! The cluster that the tests of this folder drive. A network hop takes 1 ms, a storage operation 2 ms.
+//! The cluster that the tests of this folder drive. A network hop takes 1 ms, a storage operation 2
+//! ms.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -105,7 +106,8 @@ pub struct Cluster {
     pub alter_partitions: Vec<AlterPartitionRequest>,
     /// If set, the controller answers AlterPartition with this error.
     pub controller_error: Option<ErrorCode>,
-    /// If set, brokers learn of the controller's decisions only from its responses, not from the metadata log.
+    /// If set, brokers learn of the controller's decisions only from its responses, not from the
+    /// metadata log.
     pub metadata_held: bool,
     /// If set, the controller's responses are lost.
     pub answers_lost: bool,
@@ -540,7 +542,8 @@ impl Cluster {
         }
     }
 
-    /// The fake controller: accepts the change if the partition epoch is current, and publishes the new state.
+    /// The fake controller: accepts the change if the partition epoch is current, and publishes the
+    /// new state.
     fn alter_partition(&mut self, request: AlterPartitionRequest) -> AlterPartitionResponse {
         self.alter_partitions.push(request.clone());
         if let Some(error) = self.controller_error {
@@ -612,7 +615,8 @@ impl Cluster {
         }
     }
 
-    /// Creates a topic with one partition. The first of `replicas` is the leader; all are in the ISR.
+    /// Creates a topic with one partition. The first of `replicas` is the leader; all are in the
+    /// ISR.
     pub fn create(&mut self, topic: &str, replicas: &[i32], min_isr: usize) -> TopicPartition {
         self.create_with(topic, replicas, |config| {
             config.min_insync_replicas = min_isr
@@ -664,7 +668,8 @@ impl Cluster {
         self.elect(tp, leader, isr);
     }
 
-    /// Cuts or restores the link between two brokers. Messages on a cut link are lost, in both directions.
+    /// Cuts or restores the link between two brokers. Messages on a cut link are lost, in both
+    /// directions.
     pub fn set_cut(&mut self, a: i32, b: i32, cut: bool) {
         for pair in [(BrokerId(a), BrokerId(b)), (BrokerId(b), BrokerId(a))] {
             if cut {

@@ -1,4 +1,5 @@
-//! Tests of a few brokers' replica managers, with in-memory storage and network, a fake controller and virtual time.
+//! Tests of a few brokers' replica managers, with in-memory storage and network, a fake controller
+//! and virtual time.
 
 mod changes;
 mod checkpoints;

@@ -87,7 +87,8 @@ fn a_leader_elected_again_after_a_missed_epoch_forgets_its_followers_old_offsets
     cluster.produce(1, &tp, 1, batch_of(&["a", "b"]));
     cluster.run_for(50);
     assert_eq!(cluster.stored(2, &tp), ["a", "b"]);
-    // Broker 3 becomes leader; brokers 1 and 2 are not in its ISR, and broker 1 does not learn of it.
+    // Broker 3 becomes leader; brokers 1 and 2 are not in its ISR, and broker 1 does not learn of
+    // it.
     cluster.set_cut(1, 2, true);
     let change = |cluster: &mut Cluster, leader: i32, isr: &[i32]| {
         let spec = cluster.specs.get_mut(&log).unwrap();

@@ -39,7 +39,8 @@ fn response(cluster: &Cluster, token: ReplyToken) -> Option<FetchResponse> {
     }
 }
 
-/// Sends a fetch that is answered at once. Returns error, session id, and the topics in the response with their records.
+/// Sends a fetch that is answered at once. Returns error, session id, and the topics in the
+/// response with their records.
 fn fetch(cluster: &mut Cluster, request: FetchRequest) -> (i16, i32, Vec<(String, Vec<String>)>) {
     let token = cluster.send(1, 12, request);
     let response = response(cluster, token).expect("an answer at once");
@@ -56,7 +57,8 @@ fn fetch(cluster: &mut Cluster, request: FetchRequest) -> (i16, i32, Vec<(String
     (response.error_code, response.session_id, told.collect())
 }
 
-/// A cluster of one broker with topics `a` and `b`, and a session that has read both from the beginning.
+/// A cluster of one broker with topics `a` and `b`, and a session that has read both from the
+/// beginning.
 fn opened() -> (Cluster, TopicPartition, TopicPartition, i32) {
     let mut cluster = Cluster::new(1);
     let (a, b) = (cluster.create("a", &[1], 1), cluster.create("b", &[1], 1));
@@ -343,7 +345,8 @@ fn a_partition_with_slow_storage_delays_no_other() {
         cluster.create("other", &[1, 2], 1),
     );
     cluster.run_for(20);
-    // The follower got the first topic's record, and its storage holds the write back. Later writes are not held back.
+    // The follower got the first topic's record, and its storage holds the write back. Later writes
+    // are not held back.
     cluster.hold_storage(2, true);
     let waiting = cluster.produce(1, &slow, -1, batch_of(&["s"]));
     cluster.run_until(50, "the follower has it", |cluster| {

@@ -1,5 +1,5 @@
-//! Random faults of brokers, links and storage: with clean elections no record acknowledged with acks=all is lost, and
-//! no record that a consumer has read changes.
+//! Random faults of brokers, links and storage: with clean elections no record acknowledged with
+//! acks=all is lost, and no record that a consumer has read changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -91,8 +91,8 @@ impl Run {
         self.fetches.push((token, self.next_offset));
     }
 
-    /// Crashes a broker. Like the controller, removes it from the ISR unless it is the last member, and elects a leader
-    /// from the rest.
+    /// Crashes a broker. Like the controller, removes it from the ISR unless it is the last member,
+    /// and elects a leader from the rest.
     fn crash(&mut self, id: i32) {
         self.cluster.crash(BrokerId(id));
         self.change(|spec, up| {
@@ -139,7 +139,8 @@ impl Run {
         }
     }
 
-    /// Collects the records that consumers got, and compares them with the records that they got before.
+    /// Collects the records that consumers got, and compares them with the records that they got
+    /// before.
     fn look(&mut self) {
         for (token, offset) in std::mem::take(&mut self.fetches) {
             let Some(Response::Fetch(response)) = self.cluster.reply(token, 11) else {

@@ -1,5 +1,5 @@
-//! Responses that wait until appended batches are acknowledged: with acks=all by the high watermark, otherwise by the
-//! leader's storage.
+//! Responses that wait until appended batches are acknowledged: with acks=all by the high
+//! watermark, otherwise by the leader's storage.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
@@ -63,7 +63,8 @@ impl<A: Answer> Default for Acks<A> {
 }
 
 impl<A: Answer> Acks<A> {
-    /// Answers a request if its appends are decided. Otherwise it waits, until `deadline` at the latest.
+    /// Answers a request if its appends are decided. Otherwise it waits, until `deadline` at the
+    /// latest.
     pub(crate) fn complete_or_park(
         &mut self,
         replicas: &Replicas,

@@ -1,5 +1,6 @@
-//! Checks the batches of a Produce and gives them their topics' codecs. This changes no log, so it may take several turns
-//! (`pacing`). `produce` then appends all batches of the request in one turn.
+//! Checks the batches of a Produce and gives them their topics' codecs. This changes no log, so it
+//! may take several turns (`pacing`). `produce` then appends all batches of the request in one
+//! turn.
 
 use bytes::Bytes;
 
@@ -179,8 +180,8 @@ pub(crate) fn too_large(size: usize, max: usize) -> Refusal {
     )
 }
 
-/// Clears the flag "log append time" that a producer has set in its batch. As in Kafka the flag is an error only if the
-/// topic uses log append time, or if the records have no timestamps.
+/// Clears the flag "log append time" that a producer has set in its batch. As in Kafka the flag is
+/// an error only if the topic uses log append time, or if the records have no timestamps.
 fn with_create_time(partition: Option<&Partition>, records: Bytes) -> Bytes {
     let keeps_time = partition.is_some_and(|found| !found.config.log_append_time);
     let lies = |header: &BatchHeader| header.is_log_append_time() && header.max_timestamp >= 0;
@@ -198,13 +199,13 @@ fn with_create_time(partition: Option<&Partition>, records: Bytes) -> Bytes {
     }
 }
 
-/// The batch to store, if it differs from the received one: with the topic's codec, and with the correct maximum timestamp
-/// (which Kafka, too, corrects silently).
+/// The batch to store, if it differs from the received one: with the topic's codec, and with the
+/// correct maximum timestamp (which Kafka, too, corrects silently).
 fn as_stored(config: &TopicConfig, checked: &CheckedRecords) -> Result<Option<Bytes>, BatchError> {
     let (batch, header) = (checked.batch(), &checked.header);
     let recompressed = match config.compression {
-        // A batch that is too large before recompression is left to the log, which refuses it: Kafka checks the
-        // size before and after.
+        // A batch that is too large before recompression is left to the log, which refuses it:
+        // Kafka checks the size before and after.
         Some(codec)
             if header.compression() != Some(codec) && batch.len() <= config.max_message_bytes =>
         {
@@ -249,8 +250,8 @@ fn only_batch(records: &Bytes, version: i16) -> Result<BatchHeader, Refusal> {
     }
 }
 
-/// Kafka's checks of a produced batch: base offset 0, the producer's own timestamps, and no control batch.
-/// (`UnifiedLog.analyzeAndValidateRecords`, `LogValidator`.)
+/// Kafka's checks of a produced batch: base offset 0, the producer's own timestamps, and no control
+/// batch. (`UnifiedLog.analyzeAndValidateRecords`, `LogValidator`.)
 fn check_records(
     header: &BatchHeader,
     records: &Bytes,

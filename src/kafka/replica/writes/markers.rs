@@ -1,4 +1,5 @@
-//! WriteTxnMarkers (key 27), versions 1-2: the transaction coordinator ends transactions in the partitions led here (KIP-98).
+//! WriteTxnMarkers (key 27), versions 1-2: the transaction coordinator ends transactions in the
+//! partitions led here (KIP-98).
 
 use tabmq_base::time::Dated;
 use tabmq_base::types::{LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId};
@@ -18,7 +19,8 @@ use crate::state::directory::is_internal;
 use crate::state::replicas::Replicas;
 use crate::state::spec::MarkerWritten;
 
-/// The transaction version from which on each transaction has a producer epoch of its own (KIP-890).
+/// The transaction version from which on each transaction has a producer epoch of its own
+/// (KIP-890).
 const EPOCH_PER_TRANSACTION: i8 = 2;
 
 /// The response to WriteTxnMarkers.
@@ -159,7 +161,8 @@ fn write(
     marker: TxnMarker,
     raises_epoch: bool,
 ) -> Result<(LogId, Offset, LeaderEpoch), ErrorCode> {
-    // In Kafka both epochs of a new producer are -1. A lower one is old, and no marker can be built with producer epoch -1.
+    // In Kafka both epochs of a new producer are -1. A lower one is old, and no marker can be built
+    // with producer epoch -1.
     match (epoch.0, marker.coordinator_epoch) {
         (..-1, _) => return Err(ErrorCode::InvalidProducerEpoch),
         (-1, _) => return Err(ErrorCode::UnknownServerError),

@@ -1,4 +1,5 @@
-//! Requests that append to logs: Produce and WriteTxnMarkers, with their checks and acknowledgements.
+//! Requests that append to logs: Produce and WriteTxnMarkers, with their checks and
+//! acknowledgements.
 
 mod acks;
 pub(crate) mod intake;

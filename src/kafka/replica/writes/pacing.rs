@@ -1,9 +1,11 @@
-//! Divides heavy work into steps, so that heartbeats and other requests are served in between. A batch of a few kB may
-//! decompress to 64 MiB, and a request or a slice of a compaction may have thousands of them.
+//! Divides heavy work into steps, so that heartbeats and other requests are served in between. A
+//! batch of a few kB may decompress to 64 MiB, and a request or a slice of a compaction may have
+//! thousands of them.
 //!
-//! Three kinds of work have a budget of `STEP_BYTES` each: new produces, produces that wait here, and the results of
-//! storage. A step ends after the batch that uses up its budget. Only a tick renews the budgets: a host may deliver many
-//! frames or results in a row, but attends to all its connections before a timer fires.
+//! Three kinds of work have a budget of `STEP_BYTES` each: new produces, produces that wait here,
+//! and the results of storage. A step ends after the batch that uses up its budget. Only a tick
+//! renews the budgets: a host may deliver many frames or results in a row, but attends to all its
+//! connections before a timer fires.
 
 use std::collections::VecDeque;
 

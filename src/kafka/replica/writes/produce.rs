@@ -1,17 +1,20 @@
 //! Produce (key 0), versions 3-13.
 //!
-//! - Each partition takes exactly one batch, of magic 2. The broker checks it, sets its offsets and leader epoch, and
-//!   stores it as received, or recompressed if the topic's `compression.type` is another codec.
-//! - acks=0 gets no response. On an error the connection is closed, as in Kafka, so that the client notices. acks=1 is
-//!   answered when the batch is in the leader's storage, acks=all when the high watermark has passed it.
-//! - A request is answered when all its partitions are decided or its timeout is over. Partitions that are undecided by
-//!   then get REQUEST_TIMED_OUT.
-//! - A batch that an idempotent producer sends again (KIP-98) is answered with the offset of the first one, and waits
-//!   like it.
+//! - Each partition takes exactly one batch, of magic 2. The broker checks it, sets its offsets and
+//!   leader epoch, and stores it as received, or recompressed if the topic's `compression.type` is
+//!   another codec.
+//! - acks=0 gets no response. On an error the connection is closed, as in Kafka, so that the client
+//!   notices. acks=1 is answered when the batch is in the leader's storage, acks=all when the high
+//!   watermark has passed it.
+//! - A request is answered when all its partitions are decided or its timeout is over. Partitions
+//!   that are undecided by then get REQUEST_TIMED_OUT.
+//! - A batch that an idempotent producer sends again (KIP-98) is answered with the offset of the
+//!   first one, and waits like it.
 //! - Versions below 7 may not carry zstd (KIP-110): UNSUPPORTED_COMPRESSION_TYPE.
-//! - v10 names the current leader with NOT_LEADER_OR_FOLLOWER (KIP-951). v13 has topic ids (KIP-516).
-//! - The first transactional batch of a producer in a partition needs a partition that the transaction coordinator has
-//!   verified (`transactions`).
+//! - v10 names the current leader with NOT_LEADER_OR_FOLLOWER (KIP-951). v13 has topic ids
+//!   (KIP-516).
+//! - The first transactional batch of a producer in a partition needs a partition that the
+//!   transaction coordinator has verified (`transactions`).
 
 use bytes::Bytes;
 

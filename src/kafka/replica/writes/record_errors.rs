@@ -1,6 +1,6 @@
-//! Checks each produced record against its topic: a compacted topic requires a key, and the timestamp must be neither
-//! too old nor too far ahead. The response names the records that fail (KIP-467), so that a client can tell them from
-//! the others.
+//! Checks each produced record against its topic: a compacted topic requires a key, and the
+//! timestamp must be neither too old nor too far ahead. The response names the records that fail
+//! (KIP-467), so that a client can tell them from the others.
 
 use tabmq_base::time::Dated;
 use tabmq_base::types::Offset;
@@ -20,7 +20,8 @@ const SHOWN_MAX: usize = 3;
 pub(crate) struct Refusal {
     pub(crate) code: ErrorCode,
     pub(crate) message: Option<String>,
-    /// The invalid records: index in the batch, and message (KIP-467). Empty if the batch as a whole is invalid.
+    /// The invalid records: index in the batch, and message (KIP-467). Empty if the batch as a
+    /// whole is invalid.
     pub(crate) records: Vec<(i32, String)>,
     /// The log start offset in the response; `None` for -1.
     pub(crate) log_start: Option<Offset>,
@@ -35,8 +36,8 @@ impl Refusal {
         }
     }
 
-    /// Adds the log start offset if the records or their producer are invalid. Kafka's responses have it only with these
-    /// errors (`ReplicaManager.appendToLocalLog`).
+    /// Adds the log start offset if the records or their producer are invalid. Kafka's responses
+    /// have it only with these errors (`ReplicaManager.appendToLocalLog`).
     pub(crate) fn with_log_start(self, log_start: Option<Offset>) -> Refusal {
         let is_told = matches!(
             self.code,
@@ -63,7 +64,8 @@ impl From<ErrorCode> for Refusal {
     }
 }
 
-/// Refuses a batch with records that violate the configs of the partition's topic. Lists up to `listed_max` of them.
+/// Refuses a batch with records that violate the configs of the partition's topic. Lists up to
+/// `listed_max` of them.
 pub(crate) fn check(
     checked: &CheckedRecords,
     partition: &Partition,

@@ -1,6 +1,7 @@
-//! Which transactional batches may be appended. A producer's first one in a partition needs the word of the transaction
-//! coordinator that the partition belongs to the transaction (KIP-890). Otherwise a late batch could begin a transaction
-//! that nobody ends, and consumers with `read_committed` would stop there for ever.
+//! Which transactional batches may be appended. A producer's first one in a partition needs the
+//! word of the transaction coordinator that the partition belongs to the transaction (KIP-890).
+//! Otherwise a late batch could begin a transaction that nobody ends, and consumers with
+//! `read_committed` would stop there for ever.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{Offset, ProducerEpoch, ProducerId, TopicPartition};
@@ -11,12 +12,13 @@ use tabmq_protocol::messages::ProduceRequest;
 use crate::state::partition::Partition;
 use crate::state::replicas::Replicas;
 
-/// What the transaction coordinator says about partitions that a producer wants to write to. `Ok`: the partition belongs
-/// to the transaction, as of the time when the partition's log ended at this offset.
+/// What the transaction coordinator says about partitions that a producer wants to write to. `Ok`:
+/// the partition belongs to the transaction, as of the time when the partition's log ended at this
+/// offset.
 pub type Verified = SortedMap<TopicPartition, Result<Offset, ErrorCode>>;
 
-/// A partition in which a producer has no open transaction yet. The transaction coordinator must verify it before the
-/// producer's records are appended.
+/// A partition in which a producer has no open transaction yet. The transaction coordinator must
+/// verify it before the producer's records are appended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unverified {
     /// The partition.
@@ -25,7 +27,8 @@ pub struct Unverified {
     pub end: Offset,
     /// The producer.
     pub producer: (ProducerId, ProducerEpoch),
-    /// The first sequence number of its batch, if the log does not know the producer and would take any.
+    /// The first sequence number of its batch, if the log does not know the producer and would take
+    /// any.
     pub sequence: Option<i32>,
 }
 
@@ -82,20 +85,21 @@ pub(crate) fn to_verify(
     found
 }
 
-/// Checks that a transactional batch may be appended: it continues an open transaction, or the coordinator has verified
-/// the partition, and no marker has ended the transaction since.
+/// Checks that a transactional batch may be appended: it continues an open transaction, or the
+/// coordinator has verified the partition, and no marker has ended the transaction since.
 pub(crate) fn check(
     partition: &Partition,
     id: ProducerId,
     epoch: ProducerEpoch,
     verified: Option<&Result<Offset, ErrorCode>>,
 ) -> Result<(), ErrorCode> {
-    // A follower refuses every batch later, with the error that tells the client to look for the leader.
+    // A follower refuses every batch later, with the error that tells the client to look for the
+    // leader.
     if partition.leading().is_none() || has_open(partition, id, epoch) {
         return Ok(());
     }
-    // This broker has become leader, or the transaction has ended, since the coordinator was asked about the request's other
-    // partitions. The client tries again.
+    // This broker has become leader, or the transaction has ended, since the coordinator was asked
+    // about the request's other partitions. The client tries again.
     let since = (*verified.ok_or(ErrorCode::NotLeaderOrFollower)?)?;
     let last = partition
         .log
@@ -108,9 +112,9 @@ pub(crate) fn check(
     }
 }
 
-/// Refuses a marker that does not raise the producer's epoch. From transaction version 2 on each transaction has an epoch of its
-/// own, so such a marker is late: it would end the producer's next transaction (KIP-1228). One that is only repeated is
-/// appended again.
+/// Refuses a marker that does not raise the producer's epoch. From transaction version 2 on each
+/// transaction has an epoch of its own, so such a marker is late: it would end the producer's next
+/// transaction (KIP-1228). One that is only repeated is appended again.
 pub(crate) fn check_marker(
     partition: &Partition,
     id: ProducerId,

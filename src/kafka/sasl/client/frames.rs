@@ -1,10 +1,12 @@
-//! Follows the frames in one direction of a connection. A frame passes as its bytes arrive, so none is held whole.
+//! Follows the frames in one direction of a connection. A frame passes as its bytes arrive, so none
+//! is held whole.
 
 use std::collections::VecDeque;
 
 use bytes::{Buf, Bytes, BytesMut};
 
-/// The length of a frame and the next four bytes, which are a response's correlation id. No request is shorter.
+/// The length of a frame and the next four bytes, which are a response's correlation id. No request
+/// is shorter.
 const HEAD_BYTES: usize = 8;
 
 /// The start of a frame.

@@ -1,17 +1,18 @@
-//! Logs a client's connection in. A [`Login`] sits between the client and the socket, so every client can use it, and so
-//! can a proxy that logs in for its clients. The client's requests wait during a login.
+//! Logs a client's connection in. A [`Login`] sits between the client and the socket, so every
+//! client can use it, and so can a proxy that logs in for its clients. The client's requests wait
+//! during a login.
 //!
 //! ```text
 //! Handshake ─┬─► Plain ──────────────────────────┬─► Open ─► Handshake …
 //!            └─► Challenge ─► Salting ─► Signature ┘
 //! ```
 //!
-//! Every state can also lead to `Closed`. If the broker limits the session (KIP-368), the login is repeated before the
-//! first request in the last fifth of that time. Responses to earlier requests still pass meanwhile, so no request is
-//! lost or sent twice.
+//! Every state can also lead to `Closed`. If the broker limits the session (KIP-368), the login is
+//! repeated before the first request in the last fifth of that time. Responses to earlier requests
+//! still pass meanwhile, so no request is lost or sent twice.
 //!
-//! The host derives SCRAM's salted password ([`Event::SaltPassword`]). That can take a second, and a host can do it on
-//! another thread and share the result between connections.
+//! The host derives SCRAM's salted password ([`Event::SaltPassword`]). That can take a second, and
+//! a host can do it on another thread and share the result between connections.
 
 mod frames;
 mod scram;
@@ -64,7 +65,8 @@ pub enum Credentials {
         /// Not escaped.
         username: String,
     },
-    /// Asks for a mechanism that does not exist. A broker that wants a login then names its own in a [`Refusal`].
+    /// Asks for a mechanism that does not exist. A broker that wants a login then names its own in
+    /// a [`Refusal`].
     Probe,
 }
 
@@ -94,7 +96,8 @@ pub struct Refusal {
     pub offered: Option<Vec<String>>,
 }
 
-/// The bytes of the login itself. A host that does flow control must not count them as the client's.
+/// The bytes of the login itself. A host that does flow control must not count them as the
+/// client's.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OwnBytes {
@@ -115,7 +118,8 @@ enum State {
     Closed,
 }
 
-/// The login of one connection. After each input, the host takes the bytes for both ends, and then the event.
+/// The login of one connection. After each input, the host takes the bytes for both ends, and then
+/// the event.
 pub struct Login {
     credentials: Credentials,
     seed: Secret,
@@ -140,8 +144,8 @@ impl fmt::Debug for Login {
 }
 
 impl Login {
-    /// Starts the login. SCRAM's nonces are derived from `seed`, which must be at least 24 bytes from a cryptographic
-    /// random source, and new for each connection.
+    /// Starts the login. SCRAM's nonces are derived from `seed`, which must be at least 24 bytes
+    /// from a cryptographic random source, and new for each connection.
     pub fn new(credentials: Credentials, seed: Secret) -> Self {
         let mut login = Self {
             credentials,
@@ -211,7 +215,8 @@ impl Login {
         mem::take(&mut self.own_bytes)
     }
 
-    /// True if the session has no limit, and the host has taken all bytes. It may then connect the two ends directly.
+    /// True if the session has no limit, and the host has taken all bytes. It may then connect the
+    /// two ends directly.
     pub fn is_finished(&self) -> bool {
         matches!(self.state, State::Open(None))
             && self.for_broker.is_empty()

@@ -1,4 +1,5 @@
-//! The client's messages of SCRAM (RFC 5802, section 5). Each step has a type, which yields the next one.
+//! The client's messages of SCRAM (RFC 5802, section 5). Each step has a type, which yields the
+//! next one.
 
 use crate::scram::{ITERATIONS_MIN, escape_name, from_base64, to_base64};
 use crate::{ScramMechanism, Secret};
@@ -71,7 +72,8 @@ impl Started {
     }
 }
 
-/// The nonce, salt and iteration count. Extensions may follow them. A mandatory one comes first, so it is refused.
+/// The nonce, salt and iteration count. Extensions may follow them. A mandatory one comes first, so
+/// it is refused.
 fn attributes(message: &str) -> Option<(&str, Vec<u8>, u64)> {
     let mut parts = message.split(',');
     let mut value = |name| {

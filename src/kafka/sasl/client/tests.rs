@@ -141,7 +141,8 @@ impl Connection {
         String::from_utf8(body.auth_bytes.into()).unwrap()
     }
 
-    /// Plays the broker up to its last response. Returns the client's nonce, and the right signature.
+    /// Plays the broker up to its last response. Returns the client's nonce, and the right
+    /// signature.
     fn scram_until_signature(&mut self) -> (String, String) {
         assert_eq!(self.mechanism().as_str(), "SCRAM-SHA-512");
         self.receive(&handshake(0, &[]));
@@ -402,7 +403,8 @@ proptest! {
         prop_assert_eq!(connection.login.sessions, 0);
         prop_assert!(connection.at_client.is_empty());
         prop_assert!(!connection.at_broker.windows(7).any(|bytes| bytes == b"private"));
-        // The login waits only for the rest of a response, so it ends within one more of the largest size.
+        // The login waits only for the rest of a response, so it ends within one more of the
+        // largest size.
         connection.piece = usize::MAX;
         connection.receive(&vec![0; RESPONSE_BYTES_MAX as usize + 8]);
         prop_assert!(connection.end.is_some());

@@ -1,5 +1,5 @@
-//! The broker's side of one connection's login. It gets all of the client's bytes until the login has succeeded, so the
-//! broker never sees a request that came without one.
+//! The broker's side of one connection's login. It gets all of the client's bytes until the login
+//! has succeeded, so the broker never sees a request that came without one.
 //!
 //! | state | the client may send | next state |
 //! |---|---|---|
@@ -98,7 +98,8 @@ impl Login {
         }
     }
 
-    /// Takes bytes from the client, in pieces of any size. After the end of the login they are dropped.
+    /// Takes bytes from the client, in pieces of any size. After the end of the login they are
+    /// dropped.
     pub fn receive(&mut self, bytes: &[u8]) {
         if !matches!(self.state, State::Ended) {
             self.unread.extend_from_slice(bytes);

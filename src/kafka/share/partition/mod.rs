@@ -1,5 +1,5 @@
-//! The records of a partition that a share group has begun to read and not finished. Which member has which record is known
-//! only here, to the partition's leader.
+//! The records of a partition that a share group has begun to read and not finished. Which member
+//! has which record is known only here, to the partition's leader.
 //!
 //! ```text
 //! offsets   … finished │ acquired  available  acknowledged  acquired │ not read yet …
@@ -14,8 +14,8 @@
 //! | rejected, exhausted | it is in the group's topic for dead letters (`dead_letters`) |
 //! | archived | `start` passes it. It was rejected, delivered too often, or no longer exists |
 //!
-//! An acknowledgement takes effect when the share coordinator has written it. Acquisitions are not written: after a change
-//! of the leader the records are delivered again.
+//! An acknowledgement takes effect when the share coordinator has written it. Acquisitions are not
+//! written: after a change of the leader the records are delivered again.
 
 use std::rc::Rc;
 
@@ -202,8 +202,8 @@ impl SharePartition {
         partition
     }
 
-    /// A group that has not read the partition before begins at `start`. This is written at once: with `latest` it would begin
-    /// elsewhere after a change of the leader.
+    /// A group that has not read the partition before begins at `start`. This is written at once:
+    /// with `latest` it would begin elsewhere after a change of the leader.
     pub(super) fn begun(start: i64) -> Self {
         Self {
             start,
@@ -295,8 +295,8 @@ impl SharePartition {
         });
     }
 
-    /// Where to read for a member: the first available record, or the first new one. `None` if the group must finish others
-    /// first.
+    /// Where to read for a member: the first available record, or the first new one. `None` if the
+    /// group must finish others first.
     pub(super) fn position(&self, config: &ShareGroupConfig) -> Option<i64> {
         let free = self
             .runs
@@ -306,8 +306,8 @@ impl SharePartition {
         free.or_else(|| (self.end() - self.start < config.locks_max).then(|| self.end()))
     }
 
-    /// If a member wants this many records and the log has them: the offset after the last one that it can get, and how many
-    /// these are.
+    /// If a member wants this many records and the log has them: the offset after the last one that
+    /// it can get, and how many these are.
     pub(super) fn reach(&self, records: i64, config: &ShareGroupConfig) -> (i64, i64) {
         let (mut until, mut left) = (self.start, records);
         for run in self.runs.iter().filter(|run| run.record.is_free()) {
@@ -323,7 +323,8 @@ impl SharePartition {
         (until, records - left)
     }
 
-    /// Gives records to a member. `batches`: the first and last offset of each batch that was read from `position` on.
+    /// Gives records to a member. `batches`: the first and last offset of each batch that was read
+    /// from `position` on.
     pub(super) fn acquire(
         &mut self,
         wanted: Wanted<'_>,
@@ -348,7 +349,8 @@ impl SharePartition {
             if left <= 0 || first > end_of_read || (is_last_chance && !acquired.is_empty()) {
                 break;
             }
-            // A record that may be the reason of the failures goes alone, so that the others do not fail with it.
+            // A record that may be the reason of the failures goes alone, so that the others do not
+            // fail with it.
             alone = is_last_chance;
             let last = run
                 .last
@@ -432,7 +434,8 @@ impl SharePartition {
         acquired
     }
 
-    /// The log has nothing for members from `position` to before `until`: only markers and aborted records.
+    /// The log has nothing for members from `position` to before `until`: only markers and aborted
+    /// records.
     pub(super) fn skip(&mut self, position: i64, until: i64) {
         self.fill(until, State::Archived, 0);
         self.archive_missing(position, &[(until, until)]);
@@ -456,7 +459,8 @@ impl SharePartition {
         self.advance();
     }
 
-    /// Acknowledges records, all or none. Returns the number of the write to wait for, if there is something to write.
+    /// Acknowledges records, all or none. Returns the number of the write to wait for, if there is
+    /// something to write.
     pub(super) fn acknowledge(
         &mut self,
         now: Instant,
@@ -498,7 +502,8 @@ impl SharePartition {
             }
         }
         let write = self.writes + 1;
-        // A member that has lost its lock may acknowledge a record that was archived since, but is not written so yet.
+        // A member that has lost its lock may acknowledge a record that was archived since, but is
+        // not written so yet.
         let mut writes =
             (self.is_writing || self.has_changed) && acks.iter().any(|ack| ack.first < self.start);
         for ack in acks {
@@ -538,7 +543,8 @@ impl SharePartition {
         Ok(writes.then_some(write))
     }
 
-    /// Takes back the records that `lost` says: at once, but those that become dead letters when that is written.
+    /// Takes back the records that `lost` says: at once, but those that become dead letters when
+    /// that is written.
     fn take_back(&mut self, config: &ShareGroupConfig, lost: impl Fn(&str, Instant) -> bool) {
         for Run { record, .. } in &mut self.runs {
             let is_lost = record
@@ -616,8 +622,9 @@ impl SharePartition {
         }
     }
 
-    /// Begins a write, unless another one is under way or there is nothing to write. The state has the records as they will be
-    /// when the write is done; acquired ones are as they were before this delivery.
+    /// Begins a write, unless another one is under way or there is nothing to write. The state has
+    /// the records as they will be when the write is done; acquired ones are as they were before
+    /// this delivery.
     pub(super) fn begin_write(&mut self, epoch: i32, leader_epoch: i32) -> Option<ShareState> {
         if self.is_writing || !self.has_changed {
             return None;
@@ -662,8 +669,8 @@ impl SharePartition {
         Some(state)
     }
 
-    /// The write has ended. If it failed, the members still have the records that they acknowledged. Returns the number of
-    /// the write.
+    /// The write has ended. If it failed, the members still have the records that they
+    /// acknowledged. Returns the number of the write.
     pub(super) fn end_write(&mut self, done: bool) -> u64 {
         (self.is_writing, self.is_told) = (false, false);
         self.has_changed |= !done;

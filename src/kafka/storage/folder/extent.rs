@@ -1,4 +1,5 @@
-//! An *extent* is a run of a log's chunks that lie one after another in a data file. There each chunk is:
+//! An *extent* is a run of a log's chunks that lie one after another in a data file. There each
+//! chunk is:
 //!
 //! ```text
 //! 8   base
@@ -7,8 +8,8 @@
 //!     the chunk, which has checksums of its own
 //! ```
 //!
-//! A data file begins with a *label*, so that its log is known without the index. Files of earlier releases have none. It is
-//! a chunk with the base -1, outside of any extent:
+//! A data file begins with a *label*, so that its log is known without the index. Files of earlier
+//! releases have none. It is a chunk with the base -1, outside of any extent:
 //!
 //! ```text
 //! 16  topic id
@@ -81,7 +82,8 @@ impl Extent {
         }
     }
 
-    /// The bytes from a damaged head to the next whole one are taken for one chunk, which its log then checks.
+    /// The bytes from a damaged head to the next whole one are taken for one chunk, which its log
+    /// then checks.
     pub fn read(self, files: &mut dyn Files) -> Result<Vec<Placed>, IoError> {
         let mut bytes = vec![0; (self.end - self.start) as usize];
         files.read(self.file, self.start.into(), &mut bytes)?;
@@ -112,7 +114,8 @@ impl Extent {
         let (most, size) = (HEAD_BYTES as usize..bytes.len())
             .find_map(next_at)
             .unwrap_or((self.last, bytes.len()));
-        // A chunk begins with its base, too. A guess that is too low would hide the end of the chunk before.
+        // A chunk begins with its base, too. A guess that is too low would hide the end of the
+        // chunk before.
         let is_there = bytes.get(HEAD_BYTES as usize + MAGIC_AT) == Some(&2);
         let base =
             base_at(HEAD_BYTES as usize).filter(|base| is_there && (least..=most).contains(base));

@@ -17,13 +17,14 @@ impl FileId {
     pub const FIRST_DATA: FileId = FileId(3);
 }
 
-/// The files of one folder. A full disk is `IoError::QuotaExceeded`. What a call has done outlives the process; it
-/// outlives a power cut only after `sync`.
+/// The files of one folder. A full disk is `IoError::QuotaExceeded`. What a call has done outlives
+/// the process; it outlives a power cut only after `sync`.
 pub trait Files {
     /// Each file with its size in bytes.
     fn list(&mut self) -> Result<Vec<(FileId, u64)>, IoError>;
 
-    /// Fills `into` with the bytes from position `at`. What the file lacks stays as it is, also if there is no file.
+    /// Fills `into` with the bytes from position `at`. What the file lacks stays as it is, also if
+    /// there is no file.
     fn read(&mut self, file: FileId, at: u64, into: &mut [u8]) -> Result<(), IoError>;
 
     /// Writes at a position, and creates the file if needed. After an error, a part may be written.
@@ -38,7 +39,8 @@ pub trait Files {
     /// Replaces `to` by `from` in one step.
     fn rename(&mut self, from: FileId, to: FileId) -> Result<(), IoError>;
 
-    /// Gives a file a name under which `list` leaves it out. After an error the file stays where it is.
+    /// Gives a file a name under which `list` leaves it out. After an error the file stays where it
+    /// is.
     fn set_aside(&mut self, _file: FileId) -> Result<(), IoError> {
         Err(IoError::Other("files can't be set aside".to_owned()))
     }
@@ -50,7 +52,8 @@ pub trait Files {
     fn free_bytes(&mut self) -> u64;
 }
 
-/// Fails if another program has truncated a file of this size. A write at its former end would hide that behind zeros.
+/// Fails if another program has truncated a file of this size. A write at its former end would hide
+/// that behind zeros.
 pub(super) fn check_size(files: &mut dyn Files, file: FileId, size: u64) -> Result<(), IoError> {
     let Some(last) = size.checked_sub(1) else {
         return Ok(());

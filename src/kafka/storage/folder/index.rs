@@ -1,5 +1,5 @@
-//! The index says what a folder contains: the extents and segment rows of each log, and the small values. Its file is a
-//! series of entries, each of which commits one operation:
+//! The index says what a folder contains: the extents and segment rows of each log, and the small
+//! values. Its file is a series of entries, each of which commits one operation:
 //!
 //! ```text
 //! 4   size of the body
@@ -14,8 +14,9 @@
 //!           the key and then the small value
 //! ```
 //!
-//! Numbers are big-endian. The version of the cluster's folder guards the format. A broken entry at the end is a torn
-//! write, and is dropped. One before a whole entry is damage: the index does not open, and nothing is changed.
+//! Numbers are big-endian. The version of the cluster's folder guards the format. A broken entry at
+//! the end is a torn write, and is dropped. One before a whole entry is damage: the index does not
+//! open, and nothing is changed.
 
 use bytes::{Buf, BufMut, Bytes};
 
@@ -50,8 +51,8 @@ impl Index {
         Ok(index)
     }
 
-    /// Reads a file of `size` bytes, and changes nothing. Also returns how many bytes of each data file its entries have
-    /// listed, including what later entries have deleted.
+    /// Reads a file of `size` bytes, and changes nothing. Also returns how many bytes of each data
+    /// file its entries have listed, including what later entries have deleted.
     pub fn open(
         files: &mut dyn Files,
         size: u64,

@@ -1,11 +1,13 @@
-//! A storage in a folder of files. The host provides the files (`Files`), and makes sure that nobody else uses them.
+//! A storage in a folder of files. The host provides the files (`Files`), and makes sure that
+//! nobody else uses them.
 //!
-//! Chunks lie in data files (`extent`): one for each segment of a log, or more if it is large. An operation first adds its
-//! chunks to the ends of data files, and then one entry to the index (`index`), which commits it. So a process may end at
-//! any byte. A data file is deleted when the index no longer names it. Memory holds only the index.
+//! Chunks lie in data files (`extent`): one for each segment of a log, or more if it is large. An
+//! operation first adds its chunks to the ends of data files, and then one entry to the index
+//! (`index`), which commits it. So a process may end at any byte. A data file is deleted when the
+//! index no longer names it. Memory holds only the index.
 //!
-//! After a power cut or damage, the index and the data files may disagree. `opening` deals with that.
-//! Nothing that was stored is deleted before what replaces it is on the disk.
+//! After a power cut or damage, the index and the data files may disagree. `opening` deals with
+//! that. Nothing that was stored is deleted before what replaces it is on the disk.
 
 mod extent;
 mod files;
@@ -30,7 +32,8 @@ use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::{LogId, Offset, TopicId};
 use tabmq_log::io::{Chunk, IoError, IoId, IoOp, IoResult};
 
-/// The largest extent of several chunks. An extent is read whole, and takes some 50 bytes of memory.
+/// The largest extent of several chunks. An extent is read whole, and takes some 50 bytes of
+/// memory.
 const EXTENT_BYTES_MAX: u32 = if cfg!(test) { 300 } else { 512 * 1024 };
 /// A data file of this size gets no more chunks.
 const FILE_BYTES_MAX: u32 = if cfg!(test) { 400 } else { 32 * 1024 * 1024 };
@@ -50,7 +53,8 @@ pub struct Folder {
     refused_bytes: u64,
     /// Data files that the index no longer names.
     unused: Vec<FileId>,
-    /// Data files whose end was truncated from their log, with the size that stays. Opening would take that end back.
+    /// Data files whose end was truncated from their log, with the size that stays. Opening would
+    /// take that end back.
     overlong: Vec<(FileId, u32)>,
     findings: opening::Findings,
     is_repaired: bool,
@@ -104,7 +108,8 @@ impl Folder {
                     from,
                     bytes_max,
                 } => self.read(*log, *from, *bytes_max).map(IoResult::Read),
-                // Opening relies on it that a power cut takes at most one write of the metadata log from the index.
+                // Opening relies on it that a power cut takes at most one write of the metadata log
+                // from the index.
                 IoOp::Append {
                     log: LogId::METADATA,
                     ..
@@ -123,7 +128,8 @@ impl Folder {
         if !flushed.is_empty()
             && let Err(error) = self.sync(Some(&logs))
         {
-            // It is not certain what the disk has. Each log truncates what it was not told to be stored.
+            // It is not certain what the disk has. Each log truncates what it was not told to be
+            // stored.
             for (at, log) in flushed {
                 results[at].1 = IoResult::Failed(error.clone());
                 self.poisoned.extend(log);
@@ -229,7 +235,8 @@ impl Folder {
         let (log, replaces) = (change.log, change.deletes());
         let end_before = self.last_extent(log).map(|last| (last.file, last.end));
         self.place(change, &mut additions)?;
-        // A truncated file is still written, so that the next start finds a hole and not a torn write.
+        // A truncated file is still written, so that the next start finds a hole and not a torn
+        // write.
         let sizes = additions
             .iter()
             .try_for_each(|it| files::check_size(&mut *self.files, it.file, it.at.into()));
@@ -287,7 +294,8 @@ impl Folder {
         Ok(())
     }
 
-    /// Turns a change of chunks into one of extents, and into the bytes that have to be written before it.
+    /// Turns a change of chunks into one of extents, and into the bytes that have to be written
+    /// before it.
     fn place(&mut self, change: &mut Change, additions: &mut Vec<Addition>) -> Result<(), IoError> {
         let (log, chunks) = (change.log, std::mem::take(&mut change.chunks));
         let mut gone = change.chunks_gone.clone();

@@ -1,5 +1,5 @@
-//! Opens a folder. It first compares the index with the data files and changes nothing, so that a refused folder stays
-//! untouched. Then it repairs the folder.
+//! Opens a folder. It first compares the index with the data files and changes nothing, so that a
+//! refused folder stays untouched. Then it repairs the folder.
 //!
 //! | finding | what happens |
 //! |---|---|
@@ -40,7 +40,8 @@ struct Unlisted {
 pub(super) struct Findings {
     sizes: SortedMap<FileId, u64>,
     cuts: Vec<Cut>,
-    /// The offsets that missing and short files had. At a log's end, they reach to the base of the last chunk.
+    /// The offsets that missing and short files had. At a log's end, they reach to the base of the
+    /// last chunk.
     missing: Vec<(LogId, Range<Offset>)>,
     unlisted: Vec<Unlisted>,
     /// What the index has in memory, and not in its file yet.
@@ -57,8 +58,8 @@ impl Folder {
         Ok(folder)
     }
 
-    /// Opens a folder for reading, and changes no file. The only voter of a quorum refuses a metadata log that is not
-    /// whole: it would forget topics, and then delete their records.
+    /// Opens a folder for reading, and changes no file. The only voter of a quorum refuses a
+    /// metadata log that is not whole: it would forget topics, and then delete their records.
     pub fn inspect(mut files: Box<dyn Files>, is_only_voter: bool) -> Result<Folder, IoError> {
         let sizes: SortedMap<FileId, u64> = files.list()?.into_iter().collect();
         let data_files: Vec<FileId> = sizes
@@ -291,7 +292,8 @@ impl Folder {
         if log == Some(LogId::METADATA) && chunks.windows(2).any(are_two_writes) {
             return Err(refusal(SHORT_INDEX));
         }
-        // Without a label, the file may still have the records that a truncation has removed from its log.
+        // Without a label, the file may still have the records that a truncation has removed from
+        // its log.
         let continued = labelled.filter(|log| !is_deleted && self.is_continued_by(*log, &chunks));
         match continued {
             Some(log) => self.restore(log, file, start, &chunks),
@@ -318,7 +320,8 @@ impl Folder {
                     .is_none_or(|segment| segment <= first.base)
                 && !intact_batches(first, true).is_empty()
         };
-        // A power cut may tear a write anywhere, and the only voter would refuse its log with that chunk.
+        // A power cut may tear a write anywhere, and the only voter would refuse its log with that
+        // chunk.
         let is_intact = |chunk: &Chunk| {
             let size: usize = intact_batches(chunk, true)
                 .iter()

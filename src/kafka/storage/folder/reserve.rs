@@ -7,7 +7,8 @@ use tabmq_log::io::IoError;
 
 pub const PART_BYTES: u64 = if cfg!(test) { 1024 } else { 1024 * 1024 };
 
-/// The state of a folder that opens with a reserve of `size` bytes. A new one sets its reserve aside.
+/// The state of a folder that opens with a reserve of `size` bytes. A new one sets its reserve
+/// aside.
 pub fn found(files: &mut dyn Files, size: u64) -> Space {
     match size / PART_BYTES {
         0 => restored(files, Space::AllSpent, 0),
@@ -19,7 +20,8 @@ pub fn found(files: &mut dyn Files, size: u64) -> Space {
 /// Sets the whole reserve aside, if one more part and `wanted_bytes` are free beside it.
 pub fn restored(files: &mut dyn Files, space: Space, wanted_bytes: u64) -> Space {
     let (from, to) = (size_in(space), (PARTS as u64 + 1) * PART_BYTES);
-    // Asked first, because a write that fails takes for a moment what other brokers have released for themselves.
+    // Asked first, because a write that fails takes for a moment what other brokers have released
+    // for themselves.
     let fits = files.free_bytes() >= to - from + wanted_bytes && fill(files, from, to).is_ok();
     // With one part back, acknowledgements can be stored again, which may free the rest.
     let fits_part = |files: &mut dyn Files| {

@@ -29,7 +29,8 @@ const HEAD_BYTES: usize = 8;
 const CHANGE_BYTES: usize = 61;
 const ITEM_BYTES: usize = 12;
 
-/// Splits changes into entries of at most `bytes_max` bytes. A larger change has an entry to itself.
+/// Splits changes into entries of at most `bytes_max` bytes. A larger change has an entry to
+/// itself.
 pub fn split(changes: Vec<Change>, bytes_max: usize) -> Vec<Vec<Change>> {
     let (mut entries, mut room) = (Vec::<Vec<Change>>::new(), 0);
     for change in changes {
@@ -88,7 +89,8 @@ pub fn encode<'a>(changes: &'a [Change]) -> Bytes {
     entry.into()
 }
 
-/// No changes if more than one bit of the list is damaged. Their logs then find a gap, as after the loss of any row.
+/// No changes if more than one bit of the list is damaged. Their logs then find a gap, as after the
+/// loss of any row.
 pub fn decode(entry: &Bytes) -> Vec<Change> {
     let changes =
         |list: Cow<'_, [u8]>| changes_of(&mut &list[..], entry.slice(HEAD_BYTES + list.len()..));

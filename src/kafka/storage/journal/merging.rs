@@ -1,5 +1,5 @@
-//! Merges the rows of closed segments into large ones, which IndexedDB reads twice as fast. That changes no chunk.
-//! Segments that are not merged when their broker ends stay as they are.
+//! Merges the rows of closed segments into large ones, which IndexedDB reads twice as fast. That
+//! changes no chunk. Segments that are not merged when their broker ends stay as they are.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -41,7 +41,8 @@ impl Journal {
         !self.state.borrow().closed.0.is_empty()
     }
 
-    /// Makes one large row. No other operation may be under way. After an error, the segment stays as it is.
+    /// Makes one large row. No other operation may be under way. After an error, the segment stays
+    /// as it is.
     pub async fn merge(&self, db: &impl Database) -> Result<(), IoError> {
         let Some((log, segment)) = self.state.borrow_mut().closed.0.pop_front() else {
             return Ok(());

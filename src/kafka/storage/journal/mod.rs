@@ -1,16 +1,18 @@
-//! Executes a storage's operations in a `Database`, with few rows. A commit that appends a little to many logs is one
-//! *entry* of the journal. What the entries put is *unmoved*: it is kept in memory, and read from there, until a *move*
-//! puts it into its log as bundles (`bundle`).
+//! Executes a storage's operations in a `Database`, with few rows. A commit that appends a little
+//! to many logs is one *entry* of the journal. What the entries put is *unmoved*: it is kept in
+//! memory, and read from there, until a *move* puts it into its log as bundles (`bundle`).
 //!
 //! Each commit keeps three rules, so a crash between any two loses nothing:
 //!
 //! - A log is its rows in the database, followed by what is unmoved of it.
-//! - Replaying the stored entries gives what is unmoved. A move is recorded in an entry too, as a deletion.
-//! - While a log has unmoved data, all its changes are in entries. Its deletions also go to the database at once: they
-//!   free space, and need none for a move.
+//! - Replaying the stored entries gives what is unmoved. A move is recorded in an entry too, as a
+//!   deletion.
+//! - While a log has unmoved data, all its changes are in entries. Its deletions also go to the
+//!   database at once: they free space, and need none for a move.
 //!
-//! A *round* moves all logs that are unmoved when it begins, some in each step. Its last step deletes the earlier entries.
-//! A busy log soon replaces its checkpoint, so a step *carries* that row over into its own entry instead of moving it.
+//! A *round* moves all logs that are unmoved when it begins, some in each step. Its last step
+//! deletes the earlier entries. A busy log soon replaces its checkpoint, so a step *carries* that
+//! row over into its own entry instead of moving it.
 
 pub(crate) mod entry;
 mod merging;
@@ -30,7 +32,8 @@ use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId};
 use tabmq_log::io::{Chunk, Claim, IoError, IoOp};
 use tabmq_protocol::checksum::crc32c;
 
-/// Not a partition: the id under which the entries are stored, each as a chunk whose base is its number.
+/// Not a partition: the id under which the entries are stored, each as a chunk whose base is its
+/// number.
 pub const ENTRIES: LogId = LogId {
     topic_id: TopicId::METADATA,
     partition: PartitionIndex(2),
@@ -39,8 +42,9 @@ pub const ENTRIES: LogId = LogId {
 /// The number of rows that are read at once to find bundles.
 const ENDS_AT_ONCE: usize = 16;
 
-/// After this many commits in a row that append less than `SERIES_BYTES`, such a commit is an entry, which a database may store
-/// faster. Not sooner, because a large append to the same log must then move it.
+/// After this many commits in a row that append less than `SERIES_BYTES`, such a commit is an
+/// entry, which a database may store faster. Not sooner, because a large append to the same log
+/// must then move it.
 const SERIES: usize = 8;
 const SERIES_BYTES: usize = 2 << 10;
 
@@ -51,7 +55,8 @@ pub struct Limits {
     pub appends: usize,
     /// An append is small below this size.
     pub small_bytes: usize,
-    /// A round begins when the entries have this many bytes for each unmoved log, or for 32 logs if there are fewer,
+    /// A round begins when the entries have this many bytes for each unmoved log, or for 32 logs if
+    /// there are fewer,
     pub bytes_each: usize,
     /// or this many bytes in all,
     pub bytes: usize,
@@ -91,8 +96,8 @@ pub enum Due {
     Now,
 }
 
-/// See the file's head. Writes and steps must follow each other. Reads may overlap with each other and with moves, and
-/// with the writes of other logs.
+/// See the file's head. Writes and steps must follow each other. Reads may overlap with each other
+/// and with moves, and with the writes of other logs.
 #[derive(Debug, Clone, Default)]
 pub struct Journal {
     limits: Limits,
@@ -104,7 +109,8 @@ pub struct Journal {
     series: Cell<usize>,
 }
 
-/// A journal that splits the changes of a commit into entries of at most this size, unless a single one is larger.
+/// A journal that splits the changes of a commit into entries of at most this size, unless a single
+/// one is larger.
 pub fn with_entries_of(bytes_max: usize) -> Journal {
     Journal {
         entry_bytes_max: Some(bytes_max),
@@ -124,7 +130,8 @@ struct State {
     /// The size of each stored entry, oldest first, and their sum.
     sizes: VecDeque<usize>,
     bytes: usize,
-    /// The entries below this number may have records that were deleted since, or rows that were carried.
+    /// The entries below this number may have records that were deleted since, or rows that were
+    /// carried.
     stale_until: Offset,
     /// The number and the size of each stored entry that could not be read.
     damaged: Vec<(Offset, usize)>,
@@ -157,7 +164,8 @@ impl Journal {
     /// Executes writes in one transaction.
     pub async fn write(&self, db: &impl Database, ops: &[&IoOp]) -> Result<(), IoError> {
         self.replay(db).await?;
-        // A write to a log's rows would wait for the reads, also for those of other logs. An entry does not.
+        // A write to a log's rows would wait for the reads, also for those of other logs. An entry
+        // does not.
         let appends = if self.continues_series(ops) || self.reads.get() > 0 {
             0
         } else {
@@ -186,7 +194,8 @@ impl Journal {
         let mut bytes = 0;
         for op in ops {
             match op {
-                // A damaged entry would cut this log unnoticed, and a single voter would forget topics.
+                // A damaged entry would cut this log unnoticed, and a single voter would forget
+                // topics.
                 IoOp::Append {
                     log: LogId::METADATA,
                     ..
@@ -264,7 +273,8 @@ impl Journal {
         }
         let mut carries = false;
         for (moved, noted) in commit.changes.iter_mut().zip(&mut entry) {
-            // Not the first row of a segment: a damaged entry must not take that from chunks that were moved.
+            // Not the first row of a segment: a damaged entry must not take that from chunks that
+            // were moved.
             if matches!((&moved.rows[..], &moved.chunks[..]), ([row], [first, ..]) if row.base < first.base)
             {
                 std::mem::swap(&mut moved.rows, &mut noted.rows);
@@ -408,7 +418,8 @@ impl State {
                 (_, Some(log)) => {
                     bulky.insert(log);
                     // A move needs space, so it is not for an operation that a full storage takes.
-                    // But the chunks of a rewrite lie before rows of the database, so they can't be unmoved.
+                    // But the chunks of a rewrite lie before rows of the database, so they can't be
+                    // unmoved.
                     let rewrites = matches!(op, IoOp::Rewrite { chunks, .. } if !chunks.is_empty());
                     if (rewrites || op.claim() == Claim::None) && moved.insert(log) {
                         self.plan_move(log, &mut commit, &mut entry);

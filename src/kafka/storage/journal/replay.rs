@@ -1,7 +1,8 @@
 //! Replays the stored entries, and keeps the journal's rules if one of them is damaged.
 //!
-//! Besides its records, a damaged or missing entry may have had the note of a move. Without the note, chunks that were moved
-//! would hide the later rows of their log, so their copies are dropped. A round sets the entry aside before the next write.
+//! Besides its records, a damaged or missing entry may have had the note of a move. Without the
+//! note, chunks that were moved would hide the later rows of their log, so their copies are
+//! dropped. A round sets the entry aside before the next write.
 
 use std::slice;
 
@@ -15,7 +16,8 @@ use crate::database::{Database, Read};
 use tabmq_base::types::Offset;
 use tabmq_log::io::{Chunk, IoError};
 
-/// A smaller gap in the numbers means that entries are missing. A database may skip more numbers when it is opened.
+/// A smaller gap in the numbers means that entries are missing. A database may skip more numbers
+/// when it is opened.
 const GAP_MAX: i64 = 500;
 
 impl Journal {
@@ -38,8 +40,8 @@ impl Journal {
         Ok(())
     }
 
-    /// The number and the size of each entry that was found damaged since the last call. Its changes are lost.
-    /// The size is 0 if the entry is missing, or was corrected.
+    /// The number and the size of each entry that was found damaged since the last call. Its
+    /// changes are lost. The size is 0 if the entry is missing, or was corrected.
     pub fn take_damaged(&self) -> Vec<(Offset, usize)> {
         std::mem::take(&mut self.state.borrow_mut().damaged)
     }
@@ -78,7 +80,8 @@ impl Journal {
         Ok(())
     }
 
-    /// Drops what is unmoved of the logs whose rows reach that far, unless the entry `number` is taken in already.
+    /// Drops what is unmoved of the logs whose rows reach that far, unless the entry `number` is
+    /// taken in already.
     async fn drop_moved(&self, db: &impl Database, number: Offset) -> Result<(), IoError> {
         let mut firsts = Vec::new();
         for log in self.state.borrow().unmoved.log_ids() {
@@ -102,7 +105,8 @@ impl Journal {
     }
 }
 
-/// The entries in these rows. An empty one stands for those of a missing row, or that a bundle has lost with its end.
+/// The entries in these rows. An empty one stands for those of a missing row, or that a bundle has
+/// lost with its end.
 fn entries_in(rows: &[Chunk]) -> Vec<Chunk> {
     let mut entries: Vec<Chunk> = Vec::new();
     for row in rows {

@@ -6,7 +6,8 @@ use crate::frame;
 use crate::limits::{BODY_BYTES_MAX, TRANSACTION_STEPS_MAX};
 use crate::method::Method;
 
-/// Tables within each other, as bytes, since so deep a `Table` would overflow the stack when it is dropped.
+/// Tables within each other, as bytes, since so deep a `Table` would overflow the stack when it is
+/// dropped.
 fn nested(depth: usize) -> Vec<u8> {
     let mut bytes: Vec<u8> = (1..depth)
         .rev()

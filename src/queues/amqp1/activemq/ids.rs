@@ -1,4 +1,5 @@
-//! Message ids and correlation ids, which are strings in JMS. Other types get a prefix, as in ActiveMQ.
+//! Message ids and correlation ids, which are strings in JMS. Other types get a prefix, as in
+//! ActiveMQ.
 
 use bytes::Bytes;
 

@@ -1,4 +1,5 @@
-//! A client's message as JMS has it, converted as by ActiveMQ's transformer `jms`. The queues keep its own bytes too.
+//! A client's message as JMS has it, converted as by ActiveMQ's transformer `jms`. The queues keep
+//! its own bytes too.
 
 use std::ops::Range;
 
@@ -33,7 +34,8 @@ pub fn malformed(error: crate::Error) -> Error {
     Exception::MessageFormat.because(error.description)
 }
 
-/// The message, and the places of its body among the client's bytes. `date` is in ms since the Unix epoch.
+/// The message, and the places of its body among the client's bytes. `date` is in ms since the Unix
+/// epoch.
 pub fn read(sections: &Sections, date: i64) -> Result<(JmsMessage, Vec<Range<usize>>), Error> {
     let Sections {
         header,
@@ -275,7 +277,8 @@ fn to_item(value: &Value) -> Option<Jms> {
     }
 }
 
-/// An unsigned number gets the signed type of its width if it fits, and else the next one. `None` if JMS has no such type.
+/// An unsigned number gets the signed type of its width if it fits, and else the next one. `None`
+/// if JMS has no such type.
 fn to_property(value: &Value) -> Option<Jms> {
     Some(match *value {
         Value::Null => Jms::Void,

@@ -1,4 +1,5 @@
-//! What a link stands for: its addresses, its filters, and the subscription or temporary destination that ends with it.
+//! What a link stands for: its addresses, its filters, and the subscription or temporary
+//! destination that ends with it.
 
 use bytes::Bytes;
 use tabmq_jms::{Address, AddressKind, Client, ConsumerNumber, Context, Linked, Subscription};
@@ -101,7 +102,8 @@ impl ActiveMq {
             return Ok(());
         };
         match role {
-            // The endpoint drops the message that has ended the link, and those behind it, whatever their transaction.
+            // The endpoint drops the message that has ended the link, and those behind it, whatever
+            // their transaction.
             Role::Producer(_) if self.endpoint.has_detached(id) => {
                 let error = tabmq_jms::Error::new("The server has ended a producer's link");
                 for link in self.links.values() {
@@ -122,7 +124,8 @@ impl ActiveMq {
                 number, durable, ..
             }) => {
                 self.consumers.remove(&number);
-                // As in ActiveMQ, the end of a session counts its messages as delivered, and a detach does not.
+                // As in ActiveMQ, the end of a session counts its messages as delivered, and a
+                // detach does not.
                 client.detach(number, !self.endpoint.has_link(id), context);
                 if let Some((name, client_id)) = durable
                     .filter(|_| is_closed)
@@ -137,7 +140,8 @@ impl ActiveMq {
     }
 }
 
-/// The parts of a destination, and its options. A name without a prefix has the kind of the first, or is a queue.
+/// The parts of a destination, and its options. A name without a prefix has the kind of the first,
+/// or is a queue.
 pub fn parse_address(text: &str) -> (Vec<Address>, &str) {
     let (names, options) = text.split_once('?').unwrap_or((text, ""));
     (
@@ -306,7 +310,8 @@ fn read_filters(
     Ok(())
 }
 
-/// A link without a source resumes the durable subscription of its name. Qpid JMS closes such a link to unsubscribe.
+/// A link without a source resumes the durable subscription of its name. Qpid JMS closes such a
+/// link to unsubscribe.
 fn stored_source(name: &str, client: &Client, queues: &Queues) -> Result<Terminus, Error> {
     let missing =
         || Condition::new("not-found").because(format!("Unknown subscription link: {name}"));

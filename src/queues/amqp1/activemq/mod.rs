@@ -1,5 +1,5 @@
-//! ActiveMQ's dialect, which Qpid JMS speaks. A link is a producer or a consumer of the JMS client, or leads to the coordinator of
-//! transactions.
+//! ActiveMQ's dialect, which Qpid JMS speaks. A link is a producer or a consumer of the JMS client,
+//! or leads to the coordinator of transactions.
 
 mod ids;
 mod inbound;
@@ -39,12 +39,14 @@ enum Reply {
 pub struct ActiveMq {
     endpoint: Endpoint,
     user: String,
-    /// Set if the socket was blocked at the last `read`: the bytes that its producers have sent since the block began.
+    /// Set if the socket was blocked at the last `read`: the bytes that its producers have sent
+    /// since the block began.
     blocked_bytes: Option<usize>,
     replies: VecDeque<Reply>,
     links: SortedMap<LinkId, Link>,
     consumers: SortedMap<ConsumerNumber, LinkId>,
-    /// The messages that the server itself is to settle: the sequence number, and whether it was sent.
+    /// The messages that the server itself is to settle: the sequence number, and whether it was
+    /// sent.
     own_settlements: Vec<(ConsumerNumber, u64, bool)>,
     last_transaction: u64,
 }

@@ -1,4 +1,5 @@
-//! The bytes of a message for a consumer: those that its sender has sent, or else as ActiveMQ's transformer `jms` writes it.
+//! The bytes of a message for a consumer: those that its sender has sent, or else as ActiveMQ's
+//! transformer `jms` writes it.
 
 use std::ops::Range;
 
@@ -15,7 +16,8 @@ use crate::sections::{Sections, header, property};
 use crate::stored;
 use crate::types::{Fields, Reader, Value, code};
 
-/// The properties that the server adds. The bare message of AMQP 1.0 must not change, so there they are annotations with `x-opt-`.
+/// The properties that the server adds. The bare message of AMQP 1.0 must not change, so there they
+/// are annotations with `x-opt-`.
 const ADDED: [&str; 3] = [
     "dlqDeliveryFailureCause",
     "originalExpiration",
@@ -98,7 +100,8 @@ fn write_original(message: &JmsMessage, sections: Sections, date: i64, to: &mut 
     }
     write_map(code::MESSAGE_ANNOTATIONS, annotations, to);
     let mut bare = payload.slice(bare..);
-    // A dead letter or a scheduled message can outlive its expiry time, and Qpid JMS would drop it unseen.
+    // A dead letter or a scheduled message can outlive its expiry time, and Qpid JMS would drop it
+    // unseen.
     if let Value::Timestamp(expiry @ 1..) = *properties.get(property::ABSOLUTE_EXPIRY_TIME)
         && expiry <= date
         && expiry != message.expiration
@@ -232,7 +235,8 @@ fn write_converted(dispatch: &Dispatch, stored: &Message, to: &mut Vec<u8>) {
         kind => Some(
             match tabmq_openwire::read_body(message.body.clone(), kind == BodyKind::Map) {
                 Ok(values) => Value::described(code::VALUE, of_item(&values)),
-                // It is damaged or has too many values, so it stays in OpenWire's encoding, and says so.
+                // It is damaged or has too many values, so it stays in OpenWire's encoding, and
+                // says so.
                 Err(_) => {
                     let content_type = stored.properties.content_type.clone();
                     properties.set(

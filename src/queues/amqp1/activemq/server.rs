@@ -1,4 +1,5 @@
-//! The server's side: the login, each request of the endpoint, and the answers, which leave in order after their commits.
+//! The server's side: the login, each request of the endpoint, and the answers, which leave in
+//! order after their commits.
 
 use bytes::Bytes;
 use tabmq_jms::{
@@ -16,7 +17,8 @@ use crate::performatives::Open;
 use crate::types::{Fields, Value, code};
 
 const INTERNAL_ERROR: Condition = Condition::new("internal-error");
-/// While it is blocked, the connection is read until its remaining credit has brought in so many bytes.
+/// While it is blocked, the connection is read until its remaining credit has brought in so many
+/// bytes.
 const BLOCKED_BYTES_MAX: usize = 32 << 20;
 
 impl ActiveMq {
@@ -223,7 +225,8 @@ impl ActiveMq {
 }
 
 impl Wire for ActiveMq {
-    /// While publishers are blocked, it reads on and withholds their credit, since acks share the socket.
+    /// While publishers are blocked, it reads on and withholds their credit, since acks share the
+    /// socket.
     fn read(
         &mut self,
         socket: &mut Socket,
@@ -251,7 +254,8 @@ impl Wire for ActiveMq {
             client.set_starved(socket.is_blocked && self.endpoint.is_starved());
             return Progress::Incomplete;
         }
-        // One at a time, so that its events are written before the next one looks at a link's credit. But no call follows a close.
+        // One at a time, so that its events are written before the next one looks at a link's
+        // credit. But no call follows a close.
         while let Some(request) = next.take().or_else(|| self.endpoint.pop_request()) {
             self.handle(request, socket, client, context);
             if socket.is_open() {

@@ -154,7 +154,8 @@ fn send(
     })
 }
 
-/// Declares or discharges a transaction, and returns the delivery's state. `open` has those of the link.
+/// Declares or discharges a transaction, and returns the delivery's state. `open` has those of the
+/// link.
 fn coordinate(
     sections: &Sections,
     open: &mut Vec<Bytes>,

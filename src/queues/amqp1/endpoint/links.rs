@@ -11,7 +11,8 @@ use crate::types::{Fields, Value, code};
 const SETTLED: u32 = 1;
 
 impl Endpoint {
-    /// Answers an attach, and gives a client's sender its credit. `is_never_blocked`: also while publishers are blocked.
+    /// Answers an attach, and gives a client's sender its credit. `is_never_blocked`: also while
+    /// publishers are blocked.
     pub fn accept(
         &mut self,
         id: LinkId,
@@ -32,7 +33,8 @@ impl Endpoint {
         }
     }
 
-    /// Refuses an attach, ends a link, or answers a `Request::Detach`. Its unsettled messages are forgotten.
+    /// Refuses an attach, ends a link, or answers a `Request::Detach`. Its unsettled messages are
+    /// forgotten.
     pub fn detach(&mut self, id: LinkId, error: Option<&Error>, socket: &mut Socket) {
         let Some(link) = self.links.get_mut(&id).filter(|link| !link.is_detached) else {
             return;

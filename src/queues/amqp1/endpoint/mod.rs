@@ -1,9 +1,12 @@
-//! The server's end of a connection, whatever its dialect: the login, sessions, links and flow control.
+//! The server's end of a connection, whatever its dialect: the login, sessions, links and flow
+//! control.
 //!
-//! A dialect calls `read` for each frame, and after that and any other call it handles all that `pop_request` gives. A call about a
-//! link that has ended does nothing. The server uses the client's numbers for channels and handles.
+//! A dialect calls `read` for each frame, and after that and any other call it handles all that
+//! `pop_request` gives. A call about a link that has ended does nothing. The server uses the
+//! client's numbers for channels and handles.
 //!
-//! The phases follow each other in their order. Any error of the client's frames closes the connection, with the cause.
+//! The phases follow each other in their order. Any error of the client's frames closes the
+//! connection, with the cause.
 
 mod handshake;
 mod incoming;
@@ -48,7 +51,8 @@ pub struct Offer {
 pub enum Request {
     /// The client has skipped SASL, and the socket is closed. Call `warn_of_skipped_login`.
     SkippedLogin,
-    /// The user and the password, or none for ANONYMOUS. Call `answer_login` before the next `read`.
+    /// The user and the password, or none for ANONYMOUS. Call `answer_login` before the next
+    /// `read`.
     Login(Option<(String, Bytes)>),
     /// Call `open` or `close` before the next `read`.
     Open(Open),
@@ -63,9 +67,11 @@ pub enum Request {
     },
     /// `credit` or `is_draining` may have changed.
     Credit(LinkId),
-    /// The client has settled these messages, given by their tokens for `send`. Without an outcome, the source's default applies.
+    /// The client has settled these messages, given by their tokens for `send`. Without an outcome,
+    /// the source's default applies.
     Settled(LinkId, Vec<u64>, State),
-    /// The link has ended, or its session or connection. Call `detach`, now or later. `is_closed`: the client ends it for good.
+    /// The link has ended, or its session or connection. Call `detach`, now or later. `is_closed`:
+    /// the client ends it for good.
     Detach { link: LinkId, is_closed: bool },
     /// The client closes, and all links have had their `Detach`. Call `close`, now or later.
     Close,

@@ -47,8 +47,9 @@ impl Endpoint {
         }
     }
 
-    /// Sends a message, which takes one credit. It is settled, unless it has a token for `Request::Settled`.
-    /// False if it was not sent: the link has no credit or has ended, or it ends now because the message is too large for the client.
+    /// Sends a message, which takes one credit. It is settled, unless it has a token for
+    /// `Request::Settled`. False if it was not sent: the link has no credit or has ended, or it
+    /// ends now because the message is too large for the client.
     pub fn send(
         &mut self,
         id: LinkId,
@@ -150,7 +151,8 @@ impl Endpoint {
         }
     }
 
-    /// Writes frames as far as the window allows, and tells the dialect if the session has got or lost its room.
+    /// Writes frames as far as the window allows, and tells the dialect if the session has got or
+    /// lost its room.
     fn write_waiting(&mut self, channel: u16, had_room: bool, socket: &mut Socket) {
         let part_max = (self.frame_bytes_max - TRANSFER_BYTES_MAX) as usize;
         let Some(session) = self.sessions.get_mut(&channel) else {

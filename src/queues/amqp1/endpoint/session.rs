@@ -1,4 +1,5 @@
-//! The state of sessions and links. A session's window counts frames, and a link's credit counts messages. All counters wrap.
+//! The state of sessions and links. A session's window counts frames, and a link's credit counts
+//! messages. All counters wrap.
 
 use std::collections::VecDeque;
 
@@ -99,7 +100,8 @@ impl Link {
     }
 }
 
-/// What is left of a credit or a window that was granted at the count `seen`, if the count is now `count`.
+/// What is left of a credit or a window that was granted at the count `seen`, if the count is now
+/// `count`.
 pub fn left_of(granted: u32, seen: u32, count: u32) -> u32 {
     let in_flight = count.wrapping_sub(seen) as i32;
     (i64::from(granted) - i64::from(in_flight)).clamp(0, u32::MAX.into()) as u32

@@ -213,7 +213,8 @@ impl Attaching<'_> {
             is_created: true,
         } = &address
         {
-            // A queue that exists is used as it is, but the user needs the permission to declare it.
+            // A queue that exists is used as it is, but the user needs the permission to declare
+            // it.
             let exists = self
                 .queues
                 .queue(self.vhost, name)

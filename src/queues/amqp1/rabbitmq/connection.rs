@@ -46,7 +46,8 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// `name`: `127.0.0.1:50000 -> 127.0.0.1:5672`. `is_in_process`: the host reports the client's end, so it may be silent.
+    /// `name`: `127.0.0.1:50000 -> 127.0.0.1:5672`. `is_in_process`: the host reports the client's
+    /// end, so it may be silent.
     pub fn new(
         now: Instant,
         id: ConnectionId,
@@ -80,7 +81,8 @@ impl Connection {
         }
     }
 
-    /// Lets these users log in too, and not guest with the password guest. Call it before `receive`.
+    /// Lets these users log in too, and not guest with the password guest. Call it before
+    /// `receive`.
     pub fn set_port_users(&mut self, users: PortUsers) {
         self.port_users = Some(users);
     }
@@ -103,7 +105,8 @@ impl Connection {
     pub fn output(&mut self, now: Instant, output: Output, queues: &mut Queues) {
         // The queues may have dropped the sessions, so there is nothing to wait for.
         if let Output::Evicted { reason, .. } = &output {
-            // The text is RabbitMQ's. Its condition is `internal-error`, after which rhea would not reconnect.
+            // The text is RabbitMQ's. Its condition is `internal-error`, after which rhea would not
+            // reconnect.
             let error = CONNECTION_FORCED.because(format!("Connection forced: \"{reason}\""));
             self.endpoint.close(Some(&error), &mut self.socket);
         }
@@ -124,8 +127,8 @@ impl Connection {
         self.resume(now, queues);
     }
 
-    /// While blocked, the connection stops after its next message. An alarm may last, so then its senders get no more credit
-    /// instead, and its receivers go on.
+    /// While blocked, the connection stops after its next message. An alarm may last, so then its
+    /// senders get no more credit instead, and its receivers go on.
     pub fn set_blocked(
         &mut self,
         now: Instant,
@@ -160,7 +163,8 @@ impl Connection {
         }
     }
 
-    /// The socket is closed. What the client has sent still takes effect, since it need not wait for answers.
+    /// The socket is closed. What the client has sent still takes effect, since it need not wait
+    /// for answers.
     pub fn end(&mut self, queues: &mut Queues) {
         while self.endpoint.read(self.flow.now, &mut self.socket) {
             self.serve(queues);
@@ -193,12 +197,14 @@ impl Connection {
         self.socket.take_output(self.flow.now)
     }
 
-    /// The number of received bytes that were used since the last call. Those of an incomplete frame count, which has its own limit.
+    /// The number of received bytes that were used since the last call. Those of an incomplete
+    /// frame count, which has its own limit.
     pub fn take_read(&mut self) -> usize {
         self.flow.take_read()
     }
 
-    /// True if the socket is to be closed after `take_bytes`. The server then calls `Queues::disconnect`.
+    /// True if the socket is to be closed after `take_bytes`. The server then calls
+    /// `Queues::disconnect`.
     pub fn is_closed(&self) -> bool {
         self.socket.is_closed()
     }
@@ -296,7 +302,8 @@ impl Connection {
             .properties
             .set("container_id", tabmq_queues::Value::text(open.container_id));
         if let Err(error) = queues.connect(id, client) {
-            // A close must follow an open, after which RabbitMQ's Python client reconnects for ever. RabbitMQ sends neither.
+            // A close must follow an open, after which RabbitMQ's Python client reconnects for
+            // ever. RabbitMQ sends neither.
             let text = format!("refused an AMQP 1.0 client: {:.600}.", error.text);
             queues.warn("refused AMQP 1.0 clients", &text, &text);
             return self.socket.close();

@@ -39,7 +39,8 @@ pub type Pair = (u16, Bytes);
 /// What follows a barrier.
 #[derive(Debug, Clone)]
 pub enum Wait {
-    /// The request names a queue that may be a new Kafka topic. The connection is not read until it is handled.
+    /// The request names a queue that may be a new Kafka topic. The connection is not read until it
+    /// is handled.
     Topic(Request),
     Attach(Box<Attach>),
     Drain,

@@ -1,7 +1,8 @@
-//! An open connection's links: the endpoint's requests become calls on the queues, and their outputs become frames.
+//! An open connection's links: the endpoint's requests become calls on the queues, and their
+//! outputs become frames.
 //!
-//! A link ends in two steps. Its consumer and its unsettled messages go at once, so that the queue keeps its order. The detach follows
-//! when what the link has published and settled is committed.
+//! A link ends in two steps. Its consumer and its unsettled messages go at once, so that the queue
+//! keeps its order. The detach follows when what the link has published and settled is committed.
 
 use std::collections::VecDeque;
 
@@ -145,7 +146,8 @@ impl Links {
             }
             Output::Barrier(session) => self.barrier(session.number, context),
             Output::Failed(session, error) if error.kind != ErrorKind::NotFound => {
-                // No answer could tell a client of the management node which of its requests has failed.
+                // No answer could tell a client of the management node which of its requests has
+                // failed.
                 let role = self.all.get(&session.number).map(|link| &link.role);
                 let ends_session = matches!(role, Some(Role::Requests(_)));
                 self.refuse(
@@ -348,8 +350,9 @@ impl Links {
         );
     }
 
-    /// Ends a link whose queue was deleted, once the links above `after` have sent the management node's answers. RabbitMQ's Python
-    /// client takes a detach that comes before its answer for the failure of its request.
+    /// Ends a link whose queue was deleted, once the links above `after` have sent the management
+    /// node's answers. RabbitMQ's Python client takes a detach that comes before its answer for the
+    /// failure of its request.
     fn deleted(&mut self, id: LinkId, after: LinkId, context: &mut Context) {
         let is_answering = |link: &Link| {
             !link.is_ending && link.waits.iter().any(|it| matches!(it, Wait::Answer(_)))
@@ -403,7 +406,8 @@ impl Links {
                     .accept(id, *attach, is_management, context.socket)
             }
             Wait::Answer(answer) => self.answer(id, answer, context),
-            // Only the last drain has seen the client's last flow, which may also have ended the draining.
+            // Only the last drain has seen the client's last flow, which may also have ended the
+            // draining.
             Wait::Drain if is_last => {
                 context.endpoint.drained(id, context.socket);
                 context

@@ -1,4 +1,5 @@
-//! The node `/management`, which takes requests in the form of HTTP: the subject is the method, and `to` the path.
+//! The node `/management`, which takes requests in the form of HTTP: the subject is the method, and
+//! `to` the path.
 
 use bytes::Bytes;
 use tabmq_queues::settings::Resource;
@@ -358,7 +359,8 @@ fn read_binding(pairs: &str, separator: char) -> Option<(Name, Binding, &str)> {
     ))
 }
 
-/// FNV-1a of a binding's arguments, which the queues keep sorted. Clients know that it is empty without any.
+/// FNV-1a of a binding's arguments, which the queues keep sorted. Clients know that it is empty
+/// without any.
 fn hash(arguments: &Table) -> String {
     if arguments.0.is_empty() {
         return String::new();

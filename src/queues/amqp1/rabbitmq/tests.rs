@@ -1,4 +1,5 @@
-//! What a recording of RabbitMQ can't show: commits that are late, blocks, timeouts and clients that misbehave.
+//! What a recording of RabbitMQ can't show: commits that are late, blocks, timeouts and clients
+//! that misbehave.
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};

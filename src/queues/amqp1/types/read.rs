@@ -59,7 +59,8 @@ impl<'a> Reader<'a> {
         self.plain()
     }
 
-    /// Passes a value without looking into it. Returns its format code, and where the bytes after its size begin.
+    /// Passes a value without looking into it. Returns its format code, and where the bytes after
+    /// its size begin.
     pub fn skip(&mut self) -> Result<(u8, usize), Error> {
         let first = self.byte()?;
         let (mut format, mut left) = (first, 1_usize);

@@ -1,4 +1,5 @@
-//! A decoded value. It keeps its type, but not its encoding, so a bare message is never written from values.
+//! A decoded value. It keeps its type, but not its encoding, so a bare message is never written
+//! from values.
 
 use bytes::Bytes;
 

@@ -1,4 +1,5 @@
-//! Encoding. Small numbers and texts get their short formats, except in arrays, whose elements share one.
+//! Encoding. Small numbers and texts get their short formats, except in arrays, whose elements
+//! share one.
 
 use super::Value;
 

@@ -1,4 +1,5 @@
-//! A test makes it later. Only what messages and queues wait for moves on: clients keep their own clock, and their time-outs.
+//! A test makes it later. Only what messages and queues wait for moves on: clients keep their own
+//! clock, and their time-outs.
 
 use tabmq_base::time::{Duration, Skewed};
 
@@ -12,7 +13,8 @@ pub trait Advancing {
     fn ahead(&self) -> Duration;
     /// Sets that without a step in between, for queues that have just been loaded.
     fn jump_to(&mut self, ahead: Duration);
-    /// Moves on to the next time at which something is due, at most to `ahead`. False while what was due is still under way.
+    /// Moves on to the next time at which something is due, at most to `ahead`. False while what
+    /// was due is still under way.
     fn step_towards(&mut self, ahead: Duration) -> bool;
 }
 

@@ -1,7 +1,8 @@
 //! At-least-once dead-lettering, after RabbitMQ's `rabbit_fifo_dlx_worker`.
 //!
-//! A letter leaves its queue when it has at least one target, and all its targets have taken it. RabbitMQ retries on a timer. Here
-//! a letter is tried again when a full target has room or the topology changes; only a stream's refusal needs a timer.
+//! A letter leaves its queue when it has at least one target, and all its targets have taken it.
+//! RabbitMQ retries on a timer. Here a letter is tried again when a full target has room or the
+//! topology changes; only a stream's refusal needs a timer.
 
 use std::sync::Arc;
 
@@ -19,7 +20,8 @@ use crate::store::Fetched;
 use crate::vhost::Route;
 use crate::{DropReason, Message, MessageId, Queues};
 
-/// The most letters of a queue that are offered at a time: RabbitMQ's `dead_letter_worker_consumer_prefetch`.
+/// The most letters of a queue that are offered at a time: RabbitMQ's
+/// `dead_letter_worker_consumer_prefetch`.
 const WINDOW: usize = 32;
 /// The pause after a stream's topic has refused a letter.
 const STREAM_RETRY: Duration = Duration::from_secs(5);
@@ -35,7 +37,8 @@ enum Attempt {
 }
 
 impl Queues {
-    /// The number of dead letters that a queue holds for their targets, and the bytes of their bodies.
+    /// The number of dead letters that a queue holds for their targets, and the bytes of their
+    /// bodies.
     pub fn held_dead_letters(&self, vhost: &str, queue: &str) -> (u64, u64) {
         self.lookup(vhost, queue)
             .map_or((0, 0), |queue| (queue.dead.count(), queue.dead.bytes))
@@ -97,7 +100,8 @@ impl Queues {
         }
     }
 
-    /// Has the held letters routed again, because a queue, an exchange, a binding or a policy has changed.
+    /// Has the held letters routed again, because a queue, an exchange, a binding or a policy has
+    /// changed.
     pub(super) fn topology_changed(&mut self) {
         for id in std::mem::take(&mut self.agenda.holding_dead_letters) {
             if let Some(queue) = self.queues.get_mut(&id) {
@@ -150,7 +154,8 @@ impl Queues {
         true
     }
 
-    /// After a policy has ended `at-least-once`, each letter that no target has gets one last try. RabbitMQ deletes them all.
+    /// After a policy has ended `at-least-once`, each letter that no target has gets one last try.
+    /// RabbitMQ deletes them all.
     pub(super) fn release_dead_letters(&mut self, id: QueueId) {
         let Some(queue) = self
             .queues
@@ -270,7 +275,8 @@ impl Queues {
         Ok(message)
     }
 
-    /// The dead letter that a message becomes, and its route without the queues that would never admit it.
+    /// The dead letter that a message becomes, and its route without the queues that would never
+    /// admit it.
     fn route_letter(
         &self,
         id: QueueId,
@@ -311,7 +317,8 @@ impl Queues {
         Some((message, route))
     }
 
-    /// The targets that lack the letter and can take it now, and whether there are others that can't.
+    /// The targets that lack the letter and can take it now, and whether there are others that
+    /// can't.
     fn open_targets(&mut self, id: QueueId, letter: &Letter) -> (Vec<QueueId>, bool) {
         let (mut open, mut has_others) = (Vec::new(), false);
         for target in letter

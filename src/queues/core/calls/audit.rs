@@ -1,4 +1,5 @@
-//! Finds the accepted settings that have no effect, and warns of them. `crate::audit` has the table.
+//! Finds the accepted settings that have no effect, and warns of them. `crate::audit` has the
+//! table.
 
 use std::borrow::Cow;
 use std::fmt::Display;
@@ -38,7 +39,8 @@ fn is_usable(name: &str, value: &Value) -> bool {
     }
 }
 
-/// A setting's name as the user wrote it: that of the argument if there is one, or else the policy key.
+/// A setting's name as the user wrote it: that of the argument if there is one, or else the policy
+/// key.
 fn as_given<'a>(argument: &'a str, arguments: &Table) -> &'a str {
     if arguments.get(argument).is_some() {
         argument
@@ -48,12 +50,14 @@ fn as_given<'a>(argument: &'a str, arguments: &Table) -> &'a str {
 }
 
 impl Queues {
-    /// All warnings so far, oldest first: settings without effect, and dead letters that are stuck. The list is bounded.
+    /// All warnings so far, oldest first: settings without effect, and dead letters that are stuck.
+    /// The list is bounded.
     pub fn warnings(&self) -> &[String] {
         &self.warnings.texts
     }
 
-    /// Adds a warning, unless this subject has had one. `kind` is a plural noun, by which their number is bounded.
+    /// Adds a warning, unless this subject has had one. `kind` is a plural noun, by which their
+    /// number is bounded.
     #[doc(hidden)]
     pub fn warn(&mut self, kind: &'static str, subject: &str, text: &str) {
         self.warnings
@@ -194,7 +198,8 @@ impl Queues {
         }
     }
 
-    /// Looks at a queue's arguments and policy together, and at the policies that its type has ruled out.
+    /// Looks at a queue's arguments and policy together, and at the policies that its type has
+    /// ruled out.
     pub(super) fn audit_queue(&mut self, id: QueueId) {
         let Some(queue) = self.queues.get(&id).filter(|queue| queue.is_declared()) else {
             return;
@@ -264,7 +269,8 @@ impl Queues {
         self.audit_patterns(&queue.vhost.clone());
     }
 
-    /// Warns of a stream's retention settings that differ from `applied`, since its topic exists already.
+    /// Warns of a stream's retention settings that differ from `applied`, since its topic exists
+    /// already.
     pub(super) fn audit_retention(&mut self, id: QueueId, applied: &QueueSettings) {
         let Some(queue) = self
             .queues

@@ -14,7 +14,8 @@ use crate::store::Mark;
 use crate::vhost::Vhost;
 use crate::{Client, Error, ErrorKind, Queues, SessionId, Table};
 
-/// The name that a session consumes for direct replies. With a suffix, it is the name of that session's queue.
+/// The name that a session consumes for direct replies. With a suffix, it is the name of that
+/// session's queue.
 pub(super) const REPLY_TO: &str = "amq.rabbitmq.reply-to";
 /// The most bytes of a definition's arguments, or of all its parts, so that it fits a batch.
 const DEFINITION_BYTES_MAX: usize = 256 << 10;
@@ -164,7 +165,8 @@ impl Queues {
             .lookup(resource.vhost, &name)
             .ok_or_else(|| not_found(resource))?;
         check_owner(queue, session)?;
-        // Within `/`, the declarer has passed the topic on, as with a binding. A right in another virtual host says nothing of topics.
+        // Within `/`, the declarer has passed the topic on, as with a binding. A right in another
+        // virtual host says nothing of topics.
         if let Some(topic) = queue
             .settings
             .source_topic
@@ -176,7 +178,8 @@ impl Queues {
         Ok(queue)
     }
 
-    /// Refuses a client that may not read a topic. Topics are streams of `/`, whichever virtual host the client uses.
+    /// Refuses a client that may not read a topic. Topics are streams of `/`, whichever virtual
+    /// host the client uses.
     pub(super) fn permit_topic(&self, client: &Client, topic: &str) -> Result<(), Error> {
         let permission = self.permission("/", &client.user);
         if client.is_checked && !permission.is_some_and(|it| it.allows(Access::Read, topic)) {
@@ -192,7 +195,8 @@ impl Queues {
         }
     }
 
-    /// Makes the barriers that wait for a session's publishes and acks wait for the records after this mark.
+    /// Makes the barriers that wait for a session's publishes and acks wait for the records after
+    /// this mark.
     pub(super) fn await_writes(&mut self, session: SessionId, before: Mark) {
         let after = self.store.journal.mark();
         if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {

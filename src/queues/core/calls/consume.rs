@@ -20,7 +20,8 @@ use crate::{
 const BROWSE_MAX: u32 = 10_000;
 
 impl Queues {
-    /// Adds a consumer, also of `amq.rabbitmq.reply-to`. It gets nothing until `start`, so that a barrier can precede its deliveries.
+    /// Adds a consumer, also of `amq.rabbitmq.reply-to`. It gets nothing until `start`, so that a
+    /// barrier can precede its deliveries.
     pub fn consume(
         &mut self,
         session: SessionId,
@@ -111,7 +112,8 @@ impl Queues {
         self.agenda.touch(queue);
         let entry = queue.ready.first(|entry| self.store.can_deliver(entry));
 
-        // A get through the management API has no protocol, and only looks. And no get may hide a cancelled consumer's work.
+        // A get through the management API has no protocol, and only looks. And no get may hide a
+        // cancelled consumer's work.
         let may_hide_work = queue.held.len() > 0
             && queue
                 .last_reader
@@ -147,7 +149,8 @@ impl Queues {
         Ok(entry.is_some())
     }
 
-    /// Shows ready messages, at most 10,000, and changes nothing. Returns how many `Output::Delivery` without a consumer will follow.
+    /// Shows ready messages, at most 10,000, and changes nothing. Returns how many
+    /// `Output::Delivery` without a consumer will follow.
     pub fn browse(
         &mut self,
         session: SessionId,

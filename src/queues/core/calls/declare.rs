@@ -291,7 +291,8 @@ impl Queues {
         }
     }
 
-    /// Deletes a queue with its bindings, consumers and messages. `session` waits for the deletion of a stream's topic.
+    /// Deletes a queue with its bindings, consumers and messages. `session` waits for the deletion
+    /// of a stream's topic.
     pub(super) fn remove_queue(&mut self, id: QueueId, session: Option<SessionId>) {
         let Some(mut queue) = self.queues.remove(&id) else {
             return;
@@ -336,7 +337,8 @@ impl Queues {
         self.close_topics(&queue, session);
     }
 
-    /// Deletes a queue's entries in every state: ready, held by a client, and on their way to another queue.
+    /// Deletes a queue's entries in every state: ready, held by a client, and on their way to
+    /// another queue.
     pub(super) fn drop_all_entries(&mut self, queue: &mut Queue, reason: DropReason) {
         let leaving = std::mem::take(&mut queue.leaving);
         leaving

@@ -17,14 +17,17 @@ use crate::traffic::Occasion;
 use crate::vhost::delay;
 use crate::{ConsumerId, DeathReason, DeliveryId, DropReason, Message, Queues, SessionId, Value};
 
-/// The most copies of dead letters and due messages that are made, and entries that are passed over, at one time of the clock, by all
-/// calls together. The rest follows when the clock has moved, so that other clients get their turns.
+/// The most copies of dead letters and due messages that are made, and entries that are passed
+/// over, at one time of the clock, by all calls together. The rest follows when the clock has
+/// moved, so that other clients get their turns.
 pub(super) const ROUTED_ON_MAX: usize = 4096;
 /// So many bytes of a body count as one more copy.
 pub(super) const ROUTED_ON_BYTES: usize = 8 << 10;
-/// The most copies, and bytes of their bodies, that one message may become in one round of a cycle of dead letters.
+/// The most copies, and bytes of their bodies, that one message may become in one round of a cycle
+/// of dead letters.
 const CYCLE_COPIES_MAX: (usize, usize) = (10_000, 256 << 20);
-/// No message is routed on while this many bytes wait for a commit or a stream, or a backlog that expires would fill memory.
+/// No message is routed on while this many bytes wait for a commit or a stream, or a backlog that
+/// expires would fill memory.
 const UNWRITTEN_BYTES_MAX: usize = 32 << 20;
 
 impl Queues {
@@ -35,7 +38,8 @@ impl Queues {
         }
     }
 
-    /// Goes on with the queues that `ROUTED_ON_MAX` or a selector's pause has stopped. They take turns.
+    /// Goes on with the queues that `ROUTED_ON_MAX` or a selector's pause has stopped. They take
+    /// turns.
     pub(super) fn run_deferred(&mut self) {
         for _ in 0..self.agenda.deferred.len() {
             if self.agenda.routed_on < ROUTED_ON_MAX
@@ -200,7 +204,8 @@ impl Queues {
                 if !session.is_writable || is_limited && session.is_full() {
                     session.passed_over.insert((consumer.served_at, next));
                 } else if !consumer.is_full() {
-                    // The queue waits, so that the order of turns holds. A sole message is no backlog, and may expire at once.
+                    // The queue waits, so that the order of turns holds. A sole message is no
+                    // backlog, and may expire at once.
                     if session.is_far_ahead() && queue.ready.len() > 1 {
                         session.stalled.insert(id);
                         return false;
@@ -305,7 +310,8 @@ impl Queues {
         );
     }
 
-    /// Deals with an entry that has died, or with `None`, is due. It is neither ready nor held any more.
+    /// Deals with an entry that has died, or with `None`, is due. It is neither ready nor held any
+    /// more.
     pub(super) fn leave(&mut self, id: QueueId, entry: Entry, reason: Option<DeathReason>) {
         self.record_message(id, entry.message, None, Occasion::Failed);
         let Some(queue) = self.queues.get_mut(&id) else {
@@ -494,8 +500,9 @@ impl Queues {
         }
     }
 
-    /// True if a dead letter is in a cycle whose copies would exceed `CYCLE_COPIES_MAX`. With N queues that are bound to their own
-    /// dead-letter exchange, each copy enters all in which it has not died, which gives N! in the end.
+    /// True if a dead letter is in a cycle whose copies would exceed `CYCLE_COPIES_MAX`. With N
+    /// queues that are bound to their own dead-letter exchange, each copy enters all in which it
+    /// has not died, which gives N! in the end.
     pub(super) fn multiplies(
         &self,
         letter: &Message,
@@ -523,7 +530,8 @@ impl Queues {
     }
 }
 
-/// True if JMS decides what becomes of an entry that dies in a queue without a dead-letter exchange.
+/// True if JMS decides what becomes of an entry that dies in a queue without a dead-letter
+/// exchange.
 fn has_default(queue: &Queue, entry: &Entry, reason: DeathReason, jms_vhost: &str) -> bool {
     entry.is_jms && reason != DeathReason::Maxlen && &*queue.vhost == jms_vhost
 }

@@ -1,4 +1,5 @@
-//! Deletes all messages between two tests, and keeps the definitions, the connections and their consumers.
+//! Deletes all messages between two tests, and keeps the definitions, the connections and their
+//! consumers.
 
 use crate::entry::QueueId;
 use crate::exchange_types::Router;
@@ -6,7 +7,8 @@ use crate::queue::Role;
 use crate::session::Pending;
 use crate::{DropReason, Queues, SessionId};
 
-/// Also deletes the messages that clients hold. Settling one of those later has no effect. The records of streams stay.
+/// Also deletes the messages that clients hold. Settling one of those later has no effect. The
+/// records of streams stay.
 pub fn delete_all_messages(queues: &mut Queues) {
     for id in Vec::from_iter(queues.queues.keys().copied()) {
         queues.empty_queue(id);
@@ -41,7 +43,8 @@ impl Queues {
         }
         queue.selection.causes.clear();
         queue.removed_while_held.clear();
-        // The consumer that a fault has cut off may have been the last test's own. It still counts as the last reader.
+        // The consumer that a fault has cut off may have been the last test's own. It still counts
+        // as the last reader.
         queue.expects_consumer = false;
 
         self.agenda.touch(&mut queue);

@@ -344,7 +344,8 @@ impl Queues {
         is_last
     }
 
-    /// Removes the bindings to a queue, or an exchange with all its bindings; then each auto-delete exchange that loses its last.
+    /// Removes the bindings to a queue, or an exchange with all its bindings; then each auto-delete
+    /// exchange that loses its last.
     pub(super) fn remove_destination(&mut self, vhost_name: &str, first: Destination) {
         self.topology_changed();
         let mut doomed = vec![first];

@@ -19,8 +19,8 @@ use crate::{
 const READ_BYTES_MAX: u64 = 24 << 20;
 
 impl Queues {
-    /// The messages of a queue that no client has, in the order of delivery. Those that are meant for a client but have not left
-    /// the server come first.
+    /// The messages of a queue that no client has, in the order of delivery. Those that are meant
+    /// for a client but have not left the server come first.
     pub fn waiting_entries<'a>(
         &'a self,
         vhost: &str,
@@ -58,7 +58,8 @@ impl Queues {
         holders.iter().filter_map(view).collect()
     }
 
-    /// The number of a queue's held messages that have not left the server, as when the journal has not stored them yet.
+    /// The number of a queue's held messages that have not left the server, as when the journal has
+    /// not stored them yet.
     pub fn unsent_count(&self, vhost: &str, queue: &str) -> u64 {
         self.lookup(vhost, queue).map_or(0, |queue| {
             self.unsent(queue.id)
@@ -121,8 +122,9 @@ impl Queues {
             .or_else(|| Some(&self.recording()?.message(id)?.content.as_ref()?.message))
     }
 
-    /// Shows those of these messages that a queue has, whether ready or not, and changes nothing. One `Output::Delivery` will follow
-    /// for each view, in order. The flag is true if the last ones were left out because the bodies are large.
+    /// Shows those of these messages that a queue has, whether ready or not, and changes nothing.
+    /// One `Output::Delivery` will follow for each view, in order. The flag is true if the last
+    /// ones were left out because the bodies are large.
     pub fn read_entries(
         &mut self,
         session: SessionId,
@@ -182,8 +184,8 @@ impl Queues {
         }))
     }
 
-    /// Deletes a ready message if `publish` returns true, in one batch with what that has published. `None` if the queue has no such
-    /// ready message.
+    /// Deletes a ready message if `publish` returns true, in one batch with what that has
+    /// published. `None` if the queue has no such ready message.
     pub fn replace_message(
         &mut self,
         session: SessionId,
@@ -234,7 +236,8 @@ impl Queues {
         }
     }
 
-    /// The deliveries of a queue that have not left, oldest first. There are few, since dispatch runs only a bounded way ahead.
+    /// The deliveries of a queue that have not left, oldest first. There are few, since dispatch
+    /// runs only a bounded way ahead.
     fn unsent(&self, queue: QueueId) -> Vec<Held> {
         let mut all = IdMap::default();
         // A session with outputs is in one of these lists.

@@ -20,8 +20,8 @@ const STATES: [u8; 4] = [0, 1, 2, 3];
 pub type JobRow = (u64, u64, u8, String);
 
 impl JobQueue {
-    /// The next page of the jobs that were added after `after`. The `reader` gets those whose messages are not in `known`, which
-    /// is sorted.
+    /// The next page of the jobs that were added after `after`. The `reader` gets those whose
+    /// messages are not in `known`, which is sorted.
     pub fn list(
         &self,
         queues: &mut Queues,
@@ -68,7 +68,8 @@ impl JobQueue {
         true
     }
 
-    /// The id of the first message of the job that this one has. It stays the same when the job moves.
+    /// The id of the first message of the job that this one has. It stays the same when the job
+    /// moves.
     pub(super) fn added(queues: &Queues, message: MessageId) -> u64 {
         queues
             .store

@@ -43,7 +43,8 @@ impl JobPause {
         }
     }
 
-    /// Pauses for the time that the HTTP server has asked for, or else for a backoff that grows from `backoff_ms`.
+    /// Pauses for the time that the HTTP server has asked for, or else for a backoff that grows
+    /// from `backoff_ms`.
     pub fn refuse(&mut self, now: Instant, status: u16, wait_ms: Option<u32>, backoff_ms: u32) {
         // The jobs that were running together are refused together.
         if self.refusal.is_none() {

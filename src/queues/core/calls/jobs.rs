@@ -1,4 +1,5 @@
-//! The messages of `tabmq/jobs`: a queue, a delayed exchange before it, and a queue for failed jobs.
+//! The messages of `tabmq/jobs`: a queue, a delayed exchange before it, and a queue for failed
+//! jobs.
 
 use std::collections::BTreeMap;
 
@@ -41,7 +42,8 @@ impl Commit {
         Self(queues.store.journal.mark())
     }
 
-    /// Of a new write, which even a full disk takes. Its commit proves that no other server had taken over.
+    /// Of a new write, which even a full disk takes. Its commit proves that no other server had
+    /// taken over.
     pub fn new_write(queues: &mut Queues) -> Self {
         queues.store.remove_nothing();
         Self::latest(queues)
@@ -73,7 +75,8 @@ pub struct NewJob {
     pub has_pieces: bool,
 }
 
-/// One session's access to the jobs of one name. A job's id is its JMS group, whose hash each entry has in memory.
+/// One session's access to the jobs of one name. A job's id is its JMS group, whose hash each entry
+/// has in memory.
 #[derive(Debug, Clone)]
 pub struct JobQueue {
     pub(super) session: SessionId,
@@ -155,8 +158,8 @@ impl JobQueue {
         })
     }
 
-    /// Calls `changed` with the names of the jobs whose counts, list or pause may have changed since the last call. Returns true if
-    /// a part of any jobs may have been deleted.
+    /// Calls `changed` with the names of the jobs whose counts, list or pause may have changed
+    /// since the last call. Returns true if a part of any jobs may have been deleted.
     pub fn take_changes(queues: &mut Queues, changed: &mut dyn FnMut(&str)) -> bool {
         for id in queues.store.changes.queues.drain(..) {
             let Some(Queue { name, .. }) = queues.queues.get(&id).map(Box::as_ref) else {
@@ -195,7 +198,8 @@ impl JobQueue {
         })
     }
 
-    /// The numbers of waiting, delayed, active and failed jobs. `None` if somebody has deleted a part.
+    /// The numbers of waiting, delayed, active and failed jobs. `None` if somebody has deleted a
+    /// part.
     pub fn counts(&self, queues: &Queues) -> Option<[u64; 4]> {
         let [main, delayed, failed] = self.parts(queues)?;
         let failed = failed.ready.len() + (failed.held.len() + main.leaving.len()) as u64;
@@ -207,7 +211,8 @@ impl JobQueue {
         ])
     }
 
-    /// Grows with each job that arrives or starts. With the counts, that shows every change of the list.
+    /// Grows with each job that arrives or starts. With the counts, that shows every change of the
+    /// list.
     pub fn revision(&self, queues: &Queues) -> u64 {
         let parts = self.parts(queues).into_iter().flatten();
         parts
@@ -317,7 +322,8 @@ impl JobQueue {
         }
     }
 
-    /// As `put`, for a job that replaces a message of a queue. The caller removes that in the same group.
+    /// As `put`, for a job that replaces a message of a queue. The caller removes that in the same
+    /// group.
     pub fn put_again(
         &self,
         queues: &mut Queues,
@@ -342,8 +348,8 @@ impl JobQueue {
         }
     }
 
-    /// Lets the session hold a waiting job that its worker has been running since an earlier connection. The job does not
-    /// count towards the session's limit.
+    /// Lets the session hold a waiting job that its worker has been running since an earlier
+    /// connection. The job does not count towards the session's limit.
     pub fn claim(&mut self, queues: &mut Queues, id: &str, added: u64) -> Option<DeliveryId> {
         let (at, entry) = self.find(queues, id)?;
         let [main, ..] = self.parts(queues)?;
@@ -370,7 +376,8 @@ impl JobQueue {
         Some(delivery)
     }
 
-    /// Deletes a job that has succeeded, also if its worker had lost it meanwhile. False if the job was gone.
+    /// Deletes a job that has succeeded, also if its worker had lost it meanwhile. False if the job
+    /// was gone.
     pub fn finish(
         &mut self,
         queues: &mut Queues,
@@ -390,7 +397,8 @@ impl JobQueue {
             .is_some_and(|(at, entry)| delete(queues, at, entry.message, true))
     }
 
-    /// Deletes a job. A running one stays, unless `also_running`. Its worker then still holds the delivery.
+    /// Deletes a job. A running one stays, unless `also_running`. Its worker then still holds the
+    /// delivery.
     pub fn remove(&mut self, queues: &mut Queues, id: &str, also_running: bool) -> bool {
         self.find(queues, id)
             .is_some_and(|(at, entry)| delete(queues, at, entry.message, also_running))

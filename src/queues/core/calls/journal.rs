@@ -14,19 +14,22 @@ use crate::traffic::StepKind;
 use crate::{Event, MessageId, Queues, Record, SessionId};
 
 impl Queues {
-    /// The next records, to be written as one batch of at most 900 KiB. It never ends within what must be committed together.
+    /// The next records, to be written as one batch of at most 900 KiB. It never ends within what
+    /// must be committed together.
     pub fn take_batch(&mut self) -> Option<Vec<Record>> {
         self.store.journal.take_batch()
     }
 
-    /// The oldest batch that was taken is committed, from this offset on. This may make new records.
+    /// The oldest batch that was taken is committed, from this offset on. This may make new
+    /// records.
     pub fn committed(&mut self, base_offset: i64) {
         self.store.committed(base_offset);
         self.wake();
         self.rewrite_old();
     }
 
-    /// Makes the records that no call waits for: messages that are paged out, and the copies of definitions. Once in each turn.
+    /// Makes the records that no call waits for: messages that are paged out, and the copies of
+    /// definitions. Once in each turn.
     pub fn maintain(&mut self) {
         self.store.page_out();
         self.store.write_copies(self.now);
@@ -45,7 +48,8 @@ impl Queues {
         self.store.has_removals()
     }
 
-    /// Tombstones that may be written as one batch ahead of the uncommitted records, which a full disk refuses.
+    /// Tombstones that may be written as one batch ahead of the uncommitted records, which a full
+    /// disk refuses.
     pub fn next_removals(&mut self) -> Vec<Record> {
         self.store.next_removals()
     }
@@ -56,7 +60,8 @@ impl Queues {
         self.wake();
     }
 
-    /// The journal has tombstones with these keys that were written ahead. If another server wrote them, the messages are still here.
+    /// The journal has tombstones with these keys that were written ahead. If another server wrote
+    /// them, the messages are still here.
     pub fn removals_found(&mut self, keys: &[Bytes]) {
         for key in keys {
             let Ok(Key::Entry(id, message)) = Key::read(key) else {
@@ -74,7 +79,8 @@ impl Queues {
         self.wake();
     }
 
-    /// Writes the tombstones again, because this server may have copied the message's records since.
+    /// Writes the tombstones again, because this server may have copied the message's records
+    /// since.
     pub(super) fn remove_settled_elsewhere(&mut self, id: QueueId, entry: &Entry) {
         let Some(queue) = self.queues.get_mut(&id) else {
             return;
@@ -101,7 +107,8 @@ impl Queues {
         self.store.journal.uncommitted_bytes()
     }
 
-    /// The bytes of messages that are not durable, and not paged out. Those on their way into a stream count too.
+    /// The bytes of messages that are not durable, and not paged out. Those on their way into a
+    /// stream count too.
     pub fn transient_bytes(&self) -> usize {
         self.store.transient_bytes() + self.topics.appending_bytes
     }
@@ -111,8 +118,8 @@ impl Queues {
         self.store.cache_bytes()
     }
 
-    /// While the disk is full, deliveries of committed messages go on, and `trim_offset` counts uncommitted tombstones too, unless
-    /// they belong to a dead letter or a transaction.
+    /// While the disk is full, deliveries of committed messages go on, and `trim_offset` counts
+    /// uncommitted tombstones too, unless they belong to a dead letter or a transaction.
     pub fn set_disk_full(&mut self, is_full: bool) {
         if is_full == self.store.is_disk_full() {
             return;
@@ -139,8 +146,8 @@ impl Queues {
         self.store.trim_offset()
     }
 
-    /// The offset of the record that has been wanted longest, and is not in memory. The server fetches from there, gives all to
-    /// `read`, and then calls `read_range`.
+    /// The offset of the record that has been wanted longest, and is not in memory. The server
+    /// fetches from there, gives all to `read`, and then calls `read_range`.
     pub fn wanted_offset(&self) -> Option<i64> {
         self.store.wanted_offset()
     }
@@ -157,8 +164,8 @@ impl Queues {
         self.rewrite_old();
     }
 
-    /// Takes back the deliveries to consumers that wait for a commit, so that they hold up neither the session nor its prefetch.
-    /// Those behind them go back too, which keeps the order.
+    /// Takes back the deliveries to consumers that wait for a commit, so that they hold up neither
+    /// the session nor its prefetch. Those behind them go back too, which keeps the order.
     fn recall_uncommitted(&mut self, id: SessionId) {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;

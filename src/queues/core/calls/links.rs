@@ -146,7 +146,8 @@ impl Queues {
         }
     }
 
-    /// Sends the barriers of the drains that have ended. True if there were any. No queue may be waiting to be served.
+    /// Sends the barriers of the drains that have ended. True if there were any. No queue may be
+    /// waiting to be served.
     pub(super) fn end_drains(&mut self) -> bool {
         let mut has_ended = false;
         for id in std::mem::take(&mut self.agenda.draining) {
@@ -160,7 +161,8 @@ impl Queues {
         has_ended
     }
 
-    /// Gives a link of a stream the records that have come, as far as its credit goes. `None` if it can take no more now.
+    /// Gives a link of a stream the records that have come, as far as its credit goes. `None` if it
+    /// can take no more now.
     pub(super) fn pass_records(&mut self, id: ConsumerId) -> Option<()> {
         loop {
             let consumer = self.consumers.get(&id)?;
@@ -254,7 +256,8 @@ impl Queues {
         let held = self.take_delivery(id, delivery)?;
         let mut entry = self.take_entry(held.queue, held.message)?;
         let queue = self.queues.get(&held.queue)?;
-        // Only a redelivered message may reach a consumer after a later one, or exceed a length limit.
+        // Only a redelivered message may reach a consumer after a later one, or exceed a length
+        // limit.
         entry.is_redelivered |= queue
             .last_run
             .is_none_or(|(last, since)| last != id || since > delivery)

@@ -11,7 +11,8 @@ use crate::store::record::{self, Definition};
 use crate::vhost::{Exchange, Vhost};
 use crate::{DropReason, LoadError, Permission, Queues, Record, Table, User, VhostSpec};
 
-/// A server takes its first id from the clock, so that it repeats none of an earlier server that the journal has forgotten.
+/// A server takes its first id from the clock, so that it repeats none of an earlier server that
+/// the journal has forgotten.
 const IDS_PER_MS: u64 = 1024;
 
 impl Queues {
@@ -23,7 +24,8 @@ impl Queues {
         })
     }
 
-    /// Ends loading. After an empty journal it makes the virtual host `/` and the user guest. Messages expire at the next `tick`.
+    /// Ends loading. After an empty journal it makes the virtual host `/` and the user guest.
+    /// Messages expire at the next `tick`.
     pub fn loaded(&mut self, now: Instant) -> Result<(), LoadError> {
         self.now = self.now.max(now);
         self.store.journal.skip_ids(
@@ -41,7 +43,8 @@ impl Queues {
         let (mut orphans, mut positions) = (Vec::new(), SortedMap::new());
         let mut has_policies = false;
         for (key, value) in definitions {
-            // Once, for the exchanges that each virtual host begins with. What follows chooses its policy when it is added.
+            // Once, for the exchanges that each virtual host begins with. What follows chooses its
+            // policy when it is added.
             if key.first() > Some(&record::POLICY) && !std::mem::replace(&mut has_policies, true) {
                 self.apply_policies();
             }
@@ -113,7 +116,8 @@ impl Queues {
         Ok(())
     }
 
-    /// Marks the policy that 0.3.0 chose for a queue, if today's rules would change the queue's settings.
+    /// Marks the policy that 0.3.0 chose for a queue, if today's rules would change the queue's
+    /// settings.
     fn keep_old_rules(
         &mut self,
         vhost: &str,

@@ -1,7 +1,8 @@
 //! An operator's changes: virtual hosts, users, permissions and policies.
 //!
-//! No permissions are checked. A put returns true if it has created the thing. A missing thing is `NotFound`. A name has 1 to 255
-//! bytes, and a definition at most 256 KiB. `sync` tells when a change is committed.
+//! No permissions are checked. A put returns true if it has created the thing. A missing thing is
+//! `NotFound`. A name has 1 to 255 bytes, and a definition at most 256 KiB. `sync` tells when a
+//! change is committed.
 
 use super::checks::{check_length, check_size, detach, exchange_named, no_vhost, refuse};
 use crate::access::{Access, Hashing};
@@ -145,7 +146,8 @@ impl Queues {
         Ok(())
     }
 
-    /// Adds or replaces a policy. It applies to the existing queues and exchanges at once, but a message keeps its expiry.
+    /// Adds or replaces a policy. It applies to the existing queues and exchanges at once, but a
+    /// message keeps its expiry.
     pub fn put_policy(&mut self, vhost: &str, name: &str, policy: Policy) -> Result<bool, Error> {
         let is_new = self.store_policy(vhost, name, policy)?;
         self.policy_changed(vhost, Some(name));
@@ -153,7 +155,8 @@ impl Queues {
         Ok(is_new)
     }
 
-    /// Refuses a policy with which this user could dead-letter the records of a topic that the user may not read.
+    /// Refuses a policy with which this user could dead-letter the records of a topic that the user
+    /// may not read.
     #[doc(hidden)]
     pub fn permit_policy(&self, vhost: &str, user: &str, policy: &Policy) -> Result<(), Error> {
         let client = Client {
@@ -172,7 +175,8 @@ impl Queues {
             .try_for_each(|topic| self.permit_topic(&client, topic))
     }
 
-    /// Like `put_policy`, for many policies: the existing queues and exchanges wait for `apply_policies`.
+    /// Like `put_policy`, for many policies: the existing queues and exchanges wait for
+    /// `apply_policies`.
     pub fn store_policy(
         &mut self,
         vhost: &str,
@@ -245,7 +249,8 @@ impl Queues {
         self.rng.next_u64()
     }
 
-    /// Chooses again for the queues and exchanges that have this policy or fit its pattern. No others can change. With `None`, for all.
+    /// Chooses again for the queues and exchanges that have this policy or fit its pattern. No
+    /// others can change. With `None`, for all.
     fn policy_changed(&mut self, vhost_name: &str, changed: Option<&str>) {
         let Some(vhost) = self.vhosts.get_mut(vhost_name) else {
             return;
@@ -309,7 +314,8 @@ impl Queues {
     }
 }
 
-/// regex-lite reads PCRE's recursion as a flag. It is refused here and not when compiling, so that a stored pattern still loads.
+/// regex-lite reads PCRE's recursion as a flag. It is refused here and not when compiling, so that
+/// a stored pattern still loads.
 fn check_pattern(text: &str) -> Result<(), Error> {
     if text.contains("(?R)") {
         return refuse(format!(

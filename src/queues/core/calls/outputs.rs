@@ -16,8 +16,9 @@ use crate::{
 pub(super) const STREAM_OFFSET: &str = "x-stream-offset";
 
 impl Queues {
-    /// Asks for one `Output::Barrier`. It comes after the session's earlier deliveries, when what the session has declared, bound,
-    /// purged or deleted is committed. With `all`, its publishes and acknowledgements must be committed too.
+    /// Asks for one `Output::Barrier`. It comes after the session's earlier deliveries, when what
+    /// the session has declared, bound, purged or deleted is committed. With `all`, its publishes
+    /// and acknowledgements must be committed too.
     pub fn barrier(&mut self, session: SessionId, all: bool) {
         let Some(state) = self.sessions.get_mut(&session) else {
             return;
@@ -46,14 +47,16 @@ impl Queues {
         );
     }
 
-    /// Asks for one `Output::Barrier` for this session, which need not be open, when all that was done until now is committed.
+    /// Asks for one `Output::Barrier` for this session, which need not be open, when all that was
+    /// done until now is committed.
     pub fn sync(&mut self, session: SessionId) {
         self.agenda
             .syncs
             .push_back((self.store.journal.mark(), session));
     }
 
-    /// The next output. Dispatch runs only a bounded way ahead of this, and goes on here. It may make new records.
+    /// The next output. Dispatch runs only a bounded way ahead of this, and goes on here. It may
+    /// make new records.
     pub fn pop_output(&mut self) -> Option<Output> {
         loop {
             match self.next_output() {
@@ -216,8 +219,8 @@ impl Queues {
         }
     }
 
-    /// `None` if the journal has lost the message of a consumer. A get or a browse was promised a delivery, and gets an empty message
-    /// with the header `x-tabmq-lost`.
+    /// `None` if the journal has lost the message of a consumer. A get or a browse was promised a
+    /// delivery, and gets an empty message with the header `x-tabmq-lost`.
     fn send_off(&mut self, session: SessionId, outgoing: Outgoing) -> Option<Delivery> {
         let Outgoing {
             id,

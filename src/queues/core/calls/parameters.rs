@@ -1,4 +1,5 @@
-//! Setting, deleting and reading runtime parameters. Only those of the component `shovel` have an effect.
+//! Setting, deleting and reading runtime parameters. Only those of the component `shovel` have an
+//! effect.
 
 use super::checks::{check_length, check_size, detach, no_vhost, refuse};
 use crate::parameter::{Parameter, ParameterKey, SHOVEL};
@@ -14,8 +15,9 @@ fn key_of(vhost: &str, component: &str, name: &str) -> ParameterKey {
 }
 
 impl Queues {
-    /// Adds or replaces a parameter, and returns true if it is new. A global one has the empty virtual host and component.
-    /// A shovel that needs another server or protocol is `NotImplemented`. A shovel starts when the next outputs are taken.
+    /// Adds or replaces a parameter, and returns true if it is new. A global one has the empty
+    /// virtual host and component. A shovel that needs another server or protocol is
+    /// `NotImplemented`. A shovel starts when the next outputs are taken.
     pub fn put_parameter(
         &mut self,
         vhost: &str,
@@ -67,7 +69,8 @@ impl Queues {
         Ok(is_new)
     }
 
-    /// Deletes a parameter. A shovel stops, and what it has not published goes back to its source queue.
+    /// Deletes a parameter. A shovel stops, and what it has not published goes back to its source
+    /// queue.
     pub fn delete_parameter(
         &mut self,
         vhost: &str,
@@ -95,7 +98,8 @@ impl Queues {
         Some(&self.parameters.get(&key_of(vhost, component, name))?.value)
     }
 
-    /// The component, name and value of each parameter of a virtual host. The empty one has the global parameters.
+    /// The component, name and value of each parameter of a virtual host. The empty one has the
+    /// global parameters.
     pub fn parameters<'a>(
         &'a self,
         vhost: &str,

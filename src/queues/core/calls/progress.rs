@@ -1,4 +1,5 @@
-//! The work that the queues' consumers have left, for `waitFor` and `drained`. `www/sdk/waits/progress.d.ts` describes the fields.
+//! The work that the queues' consumers have left, for `waitFor` and `drained`.
+//! `www/sdk/waits/progress.d.ts` describes the fields.
 
 use serde::Serialize;
 use tabmq_base::sorted::SortedSet;
@@ -75,7 +76,8 @@ struct ClientProgress<'a> {
     is_shovel: bool,
 }
 
-/// Describes all queues, and which of them get the messages of a JMS topic or of an exchange. Either name may be empty.
+/// Describes all queues, and which of them get the messages of a JMS topic or of an exchange.
+/// Either name may be empty.
 pub fn progress<'a>(queues: &'a Queues, topic: &str, exchange: &str) -> Progress<'a> {
     let mut bound = SortedSet::new();
     let mut exchanges = Vec::new();

@@ -37,7 +37,8 @@ pub(super) struct Origin {
     pub is_dead_letter: bool,
     /// Nor does it enter one in which it would multiply further.
     pub has_too_many_copies: bool,
-    /// A record of `x-kafka-topic`. It counts as persistent, and is never refused, since it comes only once.
+    /// A record of `x-kafka-topic`. It counts as persistent, and is never refused, since it comes
+    /// only once.
     pub is_record: bool,
     /// The caller has checked the length limits.
     pub has_room: bool,
@@ -87,8 +88,8 @@ impl Queues {
         self.check_message(session, state, vhost, message)
     }
 
-    /// Returns the message if it has no route. With a ticket, one `Output::Confirm` follows. Handles CC, BCC, user_id and direct
-    /// reply-to.
+    /// Returns the message if it has no route. With a ticket, one `Output::Confirm` follows.
+    /// Handles CC, BCC, user_id and direct reply-to.
     pub fn publish(
         &mut self,
         session: SessionId,
@@ -151,8 +152,8 @@ impl Queues {
         Ok((!is_routed).then_some(message))
     }
 
-    /// Puts a message into one queue, as it is and past all exchanges. Its `x-death` goes on counting. False if the queue is full and
-    /// has refused it; then it makes no dead letter.
+    /// Puts a message into one queue, as it is and past all exchanges. Its `x-death` goes on
+    /// counting. False if the queue is full and has refused it; then it makes no dead letter.
     pub fn publish_to_queue(
         &mut self,
         session: SessionId,
@@ -184,8 +185,9 @@ impl Queues {
         self.last_published
     }
 
-    /// The records of all that `calls` does are committed together, if they fit one batch: about 14,000 entries and acks, whatever
-    /// the size of the bodies. More are committed in order. Appends to streams are not part of it.
+    /// The records of all that `calls` does are committed together, if they fit one batch: about
+    /// 14,000 entries and acks, whatever the size of the bodies. More are committed in order.
+    /// Appends to streams are not part of it.
     pub fn atomically<T>(&mut self, calls: impl FnOnce(&mut Self) -> T) -> T {
         self.store.journal.begin();
         let result = calls(self);
@@ -202,7 +204,8 @@ impl Queues {
     ) -> Result<(), Error> {
         let (client, properties) = (&session.client, &message.properties);
         let resource = exchange_named(&client.vhost, &message.exchange);
-        // A shovel moves messages that the server has accepted, perhaps under the higher limit of another version.
+        // A shovel moves messages that the server has accepted, perhaps under the higher limit of
+        // another version.
         let is_shovel = ShovelId::of(id.connection).is_some();
         check_body(
             message,
@@ -307,7 +310,8 @@ impl Queues {
         .push_back(confirm);
     }
 
-    /// Gives a message an id, and puts it into the queues of its route. Its entries are committed together.
+    /// Gives a message an id, and puts it into the queues of its route. Its entries are committed
+    /// together.
     pub(super) fn place(
         &mut self,
         vhost: &Name,

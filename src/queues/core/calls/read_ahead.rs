@@ -1,7 +1,7 @@
 //! Reads the delayed messages that a test's clock is about to reach.
 //!
-//! They become due in another order than the journal has them in. Without this, each one that has left the cache would cost a
-//! fetch of its own.
+//! They become due in another order than the journal has them in. Without this, each one that has
+//! left the cache would cost a fetch of its own.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +25,8 @@ pub(crate) struct ReadAhead {
 }
 
 impl Queues {
-    /// Makes sure that the messages that are due by the date `next` are leased, and as many as fit of those due by `last`.
+    /// Makes sure that the messages that are due by the date `next` are leased, and as many as fit
+    /// of those due by `last`.
     pub(super) fn read_ahead(&mut self, next: Instant, last: Instant) {
         if next <= self.read_ahead.until {
             return;

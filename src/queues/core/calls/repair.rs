@@ -1,4 +1,5 @@
-//! A journal with damaged or foreign records, and what takes the place of a definition that is lost together with its copy.
+//! A journal with damaged or foreign records, and what takes the place of a definition that is lost
+//! together with its copy.
 
 use std::ops::Range;
 
@@ -11,7 +12,8 @@ use crate::{Error, MessageId, Name, QueueSpec, Queues, Record, VhostSpec};
 const RECOVERED: &str = "recovered";
 
 impl Record {
-    /// True if no queue server has written it, not even a newer one. `Queues::load` is not for such a record.
+    /// True if no queue server has written it, not even a newer one. `Queues::load` is not for such
+    /// a record.
     pub fn is_foreign(&self) -> bool {
         record::is_foreign(&self.key, self.value.as_ref())
     }
@@ -86,7 +88,8 @@ impl Queues {
         Ok(())
     }
 
-    /// The queue to which a message was sent, if it is in memory and came through the default exchange.
+    /// The queue to which a message was sent, if it is in memory and came through the default
+    /// exchange.
     fn addressee(&self, id: MessageId) -> Option<Name> {
         let message = self
             .store

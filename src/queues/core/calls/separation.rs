@@ -1,4 +1,5 @@
-//! Keeps the queues apart from Kafka's topics, for a host whose queues have other logins than its brokers.
+//! Keeps the queues apart from Kafka's topics, for a host whose queues have other logins than its
+//! brokers.
 
 use tabmq_journal::streams::is_plain_topic;
 
@@ -42,7 +43,8 @@ impl Queues {
         self.topics.kept.is_some()
     }
 
-    /// Answers a request for one of Kafka's topics, which a queue from before the separation can make. False for others.
+    /// Answers a request for one of Kafka's topics, which a queue from before the separation can
+    /// make. False for others.
     pub(super) fn refuse_separate(&mut self, request: &TopicRequest) -> bool {
         let (TopicRequest::Create { id, topic, .. }
         | TopicRequest::Append { id, topic, .. }

@@ -8,7 +8,8 @@ use crate::stats::Stat;
 use crate::{DeathReason, DeliveryId, Event, MessageId, Outcome, Queues, SessionId};
 
 impl Queues {
-    /// Settles deliveries of this session, all before anything is dispatched. Those of a deleted queue are ignored.
+    /// Settles deliveries of this session, all before anything is dispatched. Those of a deleted
+    /// queue are ignored.
     pub fn settle(&mut self, session: SessionId, deliveries: &[DeliveryId], outcome: Outcome) {
         if outcome == Outcome::Ack && self.withholds_acks(session, deliveries) {
             return;
@@ -64,7 +65,8 @@ impl Queues {
         self.await_writes(session, before);
     }
 
-    /// Ends a session's hold on a delivery, which gives its consumer room. The entry is still among its queue's held ones.
+    /// Ends a session's hold on a delivery, which gives its consumer room. The entry is still among
+    /// its queue's held ones.
     pub(super) fn take_delivery(
         &mut self,
         session: SessionId,
@@ -112,8 +114,9 @@ impl Queues {
         }
     }
 
-    /// Requeues at a client's wish. As in RabbitMQ, a quorum queue without a delivery limit puts the entry at the back, because it
-    /// could block the others for ever. Subscribers of JMS search by id, so with them it keeps its position.
+    /// Requeues at a client's wish. As in RabbitMQ, a quorum queue without a delivery limit puts
+    /// the entry at the back, because it could block the others for ever. Subscribers of JMS search
+    /// by id, so with them it keeps its position.
     fn give_back(&mut self, held: &Held) {
         let queue = self
             .queues
@@ -133,7 +136,8 @@ impl Queues {
         }
     }
 
-    /// Makes a held entry ready again. One that has not left the server does not count towards the delivery limit.
+    /// Makes a held entry ready again. One that has not left the server does not count towards the
+    /// delivery limit.
     pub(super) fn requeue(&mut self, id: QueueId, message: MessageId, was_sent: bool) {
         let Some(queue) = self.queues.get_mut(&id) else {
             return;

@@ -1,4 +1,5 @@
-//! Moving a shovel's messages: it takes its sessions' outputs, publishes when no other output is left, and acknowledges.
+//! Moving a shovel's messages: it takes its sessions' outputs, publishes when no other output is
+//! left, and acknowledges.
 
 use tabmq_base::time::{Duration, Instant};
 
@@ -8,12 +9,13 @@ use crate::shovel::{AckMode, Hold, Phase, Shovel, ShovelId};
 use crate::traffic::StepKind;
 use crate::{DeliveryId, Error, Message, Outcome, Output, Queues, Value};
 
-/// The most copies that all shovels make at one time of the clock. The rest follows when it has moved, so that a cycle of
-/// shovels leaves other clients their turns.
+/// The most copies that all shovels make at one time of the clock. The rest follows when it has
+/// moved, so that a cycle of shovels leaves other clients their turns.
 const WORK_MAX: usize = 1024;
 /// The most messages of one shovel's turn, and what a start counts as.
 const TURN: usize = 64;
-/// Shovels wait while this many bytes are not written. It is below the limit at which clients wait, so they don't starve.
+/// Shovels wait while this many bytes are not written. It is below the limit at which clients wait,
+/// so they don't starve.
 const UNWRITTEN_BYTES_MAX: usize = 4 << 20;
 /// A shovel takes no more deliveries while this many bytes of bodies wait in it.
 const WAITING_BYTES_MAX: usize = 1 << 20;
@@ -186,8 +188,8 @@ impl Queues {
         Ok(())
     }
 
-    /// Publishes the next message. With confirms it waits until all queues of its route have room, since each refused attempt
-    /// would leave copies in the others.
+    /// Publishes the next message. With confirms it waits until all queues of its route have room,
+    /// since each refused attempt would leave copies in the others.
     fn forward(&mut self, id: ShovelId, message: Message, mode: AckMode) -> Result<(), Error> {
         let ([_, session], bytes) = (id.sessions(), message.body.len());
         let route = self

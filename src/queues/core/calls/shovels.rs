@@ -1,5 +1,6 @@
-//! Starting and stopping shovels. A shovel is a client inside the queues: it consumes on one connection and publishes on another,
-//! through the calls that every protocol uses. `shovel_transfer.rs` moves its messages.
+//! Starting and stopping shovels. A shovel is a client inside the queues: it consumes on one
+//! connection and publishes on another, through the calls that every protocol uses.
+//! `shovel_transfer.rs` moves its messages.
 
 use std::sync::Arc;
 
@@ -60,7 +61,8 @@ impl Queues {
         Ok(())
     }
 
-    /// The virtual host and the name of each queue through which a shovel reads an exchange. They belong in no export.
+    /// The virtual host and the name of each queue through which a shovel reads an exchange. They
+    /// belong in no export.
     pub fn shovel_queues(&self) -> impl Iterator<Item = (&Name, &Name)> {
         self.shovels.all.values().filter_map(|shovel| {
             let key = [shovel.vhost.clone(), SHOVEL.into(), shovel.name.clone()];
@@ -71,7 +73,8 @@ impl Queues {
         })
     }
 
-    /// For a server that shuts down: the shovels publish no more, and acknowledge what is still confirmed.
+    /// For a server that shuts down: the shovels publish no more, and acknowledge what is still
+    /// confirmed.
     pub fn pause_shovels(&mut self) {
         self.shovels.are_paused = true;
     }
@@ -103,7 +106,8 @@ impl Queues {
         self.shovels.activate(id);
     }
 
-    /// Deletes the queue of a source exchange too, unless the successor has the same source. Then it returns that queue.
+    /// Deletes the queue of a source exchange too, unless the successor has the same source. Then
+    /// it returns that queue.
     pub(super) fn remove_shovel(
         &mut self,
         key: &ParameterKey,
@@ -160,7 +164,8 @@ impl Queues {
         let [from, to] = id.sessions();
         self.connect_end(from, &key, &spec.from)?;
         self.connect_end(to, &key, &spec.to)?;
-        // The source comes first, so that an exchange's messages are kept while the destination is missing.
+        // The source comes first, so that an exchange's messages are kept while the destination is
+        // missing.
         let source = match &spec.source {
             Source::Queue(name) => self.ensure_end(from, &key, &spec.from, name)?,
             Source::Exchange {
@@ -226,7 +231,8 @@ impl Queues {
             |ticket| matches!(&phase, Phase::Running(it) if it.unconfirmed.contains_key(&ticket));
         self.shovels.activate(id);
         let [from, to] = id.sessions();
-        // These returns don't count towards a delivery limit, or a shovel that keeps failing would use it up.
+        // These returns don't count towards a delivery limit, or a shovel that keeps failing would
+        // use it up.
         let held = self
             .sessions
             .get(&from)
@@ -275,7 +281,8 @@ impl Queues {
         Ok(())
     }
 
-    /// An end without a password has no permissions to pass, but it must not give its author a topic that the author can't read.
+    /// An end without a password has no permissions to pass, but it must not give its author a
+    /// topic that the author can't read.
     fn permit_author(
         &self,
         key: &ParameterKey,
@@ -329,7 +336,8 @@ impl Queues {
         }
     }
 
-    /// Binds the shovel's own queue to its source exchange. That queue is durable, so a crash loses no confirmed message.
+    /// Binds the shovel's own queue to its source exchange. That queue is durable, so a crash loses
+    /// no confirmed message.
     fn bind_source(
         &mut self,
         session: SessionId,

@@ -1,7 +1,7 @@
 //! Counting, sampling and reading the statistics. `crate::stats` explains the samples.
 //!
-//! A message is counted in its session, its exchange and its queues. A virtual host has the sum of its open sessions, plus what its
-//! closed ones have left in its own meter.
+//! A message is counted in its session, its exchange and its queues. A virtual host has the sum of
+//! its open sessions, plus what its closed ones have left in its own meter.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
@@ -40,7 +40,8 @@ impl Queues {
         )
     }
 
-    /// The bytes that a queue takes for itself and its entries. Contents are shared between queues, and don't count.
+    /// The bytes that a queue takes for itself and its entries. Contents are shared between queues,
+    /// and don't count.
     pub fn queue_memory(&self, vhost: &str, name: &str) -> usize {
         self.lookup(vhost, name).map_or(0, |queue| {
             let lists = queue
@@ -126,7 +127,8 @@ impl Queues {
         }
     }
 
-    /// Samples all meters if an interval has ended since the last `tick`. Nothing has changed since that end.
+    /// Samples all meters if an interval has ended since the last `tick`. Nothing has changed since
+    /// that end.
     pub(super) fn sample(&mut self, now: Instant) {
         let at = self.next_sample;
         if now < at {

@@ -21,7 +21,8 @@ use crate::{
 const RECORD_BYTES_MAX: usize = 17 << 20;
 /// The most records that a reader is asked for at a time.
 const CREDIT_MAX: u32 = 256;
-/// A queue takes no more from its topic while it has this many ready messages, or this many bytes of their bodies.
+/// A queue takes no more from its topic while it has this many ready messages, or this many bytes
+/// of their bodies.
 const SOURCE_WINDOW: (u64, u64) = (10_000, 64 << 20);
 /// Nor while this many bytes are not committed.
 const SOURCE_UNCOMMITTED_BYTES: usize = 8 << 20;
@@ -84,9 +85,11 @@ impl Queues {
         self.wake();
     }
 
-    /// A reader's next records are those of the topic with this id. Returns the partitions in which it goes on, each with its offset.
+    /// A reader's next records are those of the topic with this id. Returns the partitions in which
+    /// it goes on, each with its offset.
     ///
-    /// The positions in another topic stay until a record of this one comes, since a broker that lags behind may name a deleted one.
+    /// The positions in another topic stay until a record of this one comes, since a broker that
+    /// lags behind may name a deleted one.
     pub fn positions(&mut self, reader: ReaderId, topic_id: u128) -> Vec<(i32, i64)> {
         let queue = self
             .topics
@@ -139,8 +142,8 @@ impl Queues {
         self.run();
     }
 
-    /// The topics that exist and are not internal, with their numbers of records. In the virtual host `/`, each is a stream, unless a
-    /// queue has its name.
+    /// The topics that exist and are not internal, with their numbers of records. In the virtual
+    /// host `/`, each is a stream, unless a queue has its name.
     pub fn set_topics(&mut self, topics: Vec<(Name, u64)>) {
         let old = std::mem::take(&mut self.topics.known);
         self.topics.known.extend(topics);
@@ -155,8 +158,8 @@ impl Queues {
         self.run();
     }
 
-    /// True if no queue has this name, but a topic that was just made could. Then the session's next barrier waits for a new list of
-    /// topics.
+    /// True if no queue has this name, but a topic that was just made could. Then the session's
+    /// next barrier waits for a new list of topics.
     pub fn find_topic(&mut self, session: SessionId, name: &str) -> bool {
         let is_possible = !self.is_separate()
             && self.scope(session).is_ok_and(|(session, vhost)| {
@@ -172,7 +175,8 @@ impl Queues {
         is_possible
     }
 
-    /// After loading, asks for the topics if a queue's dead letters may go to one that no stream was declared for.
+    /// After loading, asks for the topics if a queue's dead letters may go to one that no stream
+    /// was declared for.
     pub(super) fn list_for_dead_letters(&mut self) {
         let mut settings = self
             .queues
@@ -274,7 +278,8 @@ impl Queues {
         }
     }
 
-    /// Makes a declared stream of one that was only a topic. The topic keeps its configs, and outlives the stream.
+    /// Makes a declared stream of one that was only a topic. The topic keeps its configs, and
+    /// outlives the stream.
     pub(super) fn declare_topic(&mut self, id: QueueId, spec: Option<QueueSpec>) {
         let Some(queue) = self.queues.get_mut(&id) else {
             return;
@@ -335,7 +340,8 @@ impl Queues {
         result: Result<bool, String>,
     ) {
         let Some(queue) = self.queues.get_mut(&id) else {
-            // The stream was deleted meanwhile. One that was declared again since then takes the topic over.
+            // The stream was deleted meanwhile. One that was declared again since then takes the
+            // topic over.
             let heir = self
                 .queues
                 .values()
@@ -481,7 +487,8 @@ impl Queues {
         };
         self.topics.appending_bytes -= appending.bytes;
         if let Some((queue, entry)) = appending.origin {
-            // As a group, so that a full disk does not free it before its new entries in other queues are committed.
+            // As a group, so that a full disk does not free it before its new entries in other
+            // queues are committed.
             self.atomically(|queues| queues.store.remove_entry(queue, &entry));
         }
         if let Some(confirm) = appending.confirm {
@@ -660,7 +667,8 @@ impl Queues {
             self.agenda.waiting_queues.insert(id);
             return;
         }
-        // A queue that would refuse messages leaves them in the topic. It takes one at a time if their sizes matter.
+        // A queue that would refuse messages leaves them in the topic. It takes one at a time if
+        // their sizes matter.
         let limit =
             |limit: Option<u64>| limit.filter(|_| queue.settings.overflow != Overflow::DropHead);
         let (max_length, max_bytes) = (

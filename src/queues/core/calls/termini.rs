@@ -3,12 +3,14 @@
 use crate::amqp1::LinkDescription;
 use crate::{DeliveryId, Error, ErrorKind, Name, QueueSpec, Queues, SessionId};
 
-/// For a session that stands for one link. It is a trait so that the released types get no new methods.
+/// For a session that stands for one link. It is a trait so that the released types get no new
+/// methods.
 pub trait Termini {
     /// Declares an exclusive queue with a generated name.
     fn declare_dynamic(&mut self, session: SessionId) -> Result<Name, Error>;
 
-    /// When this queue is deleted, the session gets `Output::Failed` with `NotFound`. Its number must not be used again.
+    /// When this queue is deleted, the session gets `Output::Failed` with `NotFound`. Its number
+    /// must not be used again.
     fn watch_queue(&mut self, session: SessionId, queue: &str);
 
     /// The deliveries that a session has not settled, oldest first.

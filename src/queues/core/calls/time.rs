@@ -39,7 +39,8 @@ impl Dated for Queues {
 }
 
 impl Queues {
-    /// Sets the time, and does what is due. Cheap if nothing is. The server calls it before each input.
+    /// Sets the time, and does what is due. Cheap if nothing is. The server calls it before each
+    /// input.
     pub fn tick(&mut self, now: Instant) {
         if now > self.now {
             self.sample(now);
@@ -91,8 +92,9 @@ impl Queues {
         self.now
     }
 
-    /// After the process was paused, gives clients that time back: for their acks, and to use a queue with `x-expires`. The expiry
-    /// and the due time of a message are points in time, as they are through a restart.
+    /// After the process was paused, gives clients that time back: for their acks, and to use a
+    /// queue with `x-expires`. The expiry and the due time of a message are points in time, as they
+    /// are through a restart.
     pub fn postpone(&mut self, by: Duration) {
         for queue in self.queues.values_mut() {
             queue.used_at = queue.used_at + by;
@@ -111,7 +113,8 @@ impl Queues {
             return;
         };
         session.timer = NEVER;
-        // A shovel holds messages for as long as its destination is full. RabbitMQ 4.2 has no time-out for links.
+        // A shovel holds messages for as long as its destination is full. RabbitMQ 4.2 has no
+        // time-out for links.
         if ShovelId::of(id.connection).is_some() || session.link.is_some() {
             return;
         }

@@ -40,7 +40,8 @@ impl Queues {
         result
     }
 
-    /// Tells where the record of an `Append` is, before `topic_done`. Its deliveries then have the id of the published message.
+    /// Tells where the record of an `Append` is, before `topic_done`. Its deliveries then have the
+    /// id of the published message.
     pub fn topic_appended(&mut self, id: u64, partition: i32, offset: i64) {
         if self.trace.is_watched()
             && let Some((Purpose::Append(message, stream), _)) = self.topics.open.get(&id)
@@ -129,7 +130,8 @@ impl Queues {
         recording.add(id, vhost.clone(), Some(content), Some(routing));
     }
 
-    /// Adds a message that may be older than the recording, or its content. False if the recording does not have it then.
+    /// Adds a message that may be older than the recording, or its content. False if the recording
+    /// does not have it then.
     pub(super) fn record_message(
         &mut self,
         queue: QueueId,
@@ -228,7 +230,8 @@ impl Queues {
         self.record_step(session, held, &count, is_recorded.then_some(&kind));
     }
 
-    /// `kind` gets the client, and whether the queue is a stream. Without it, the message is only counted.
+    /// `kind` gets the client, and whether the queue is a stream. Without it, the message is only
+    /// counted.
     fn record_step(
         &mut self,
         session: SessionId,

@@ -1,4 +1,5 @@
-//! Reading the state. Each list is in the order of names or ids, and is empty if what it belongs to is missing.
+//! Reading the state. Each list is in the order of names or ids, and is empty if what it belongs to
+//! is missing.
 
 use super::connections::sessions_of;
 use crate::entry::Entry;
@@ -84,7 +85,8 @@ impl Queues {
         Some(self.exchange_view(vhost, vhost.exchanges.get_key_value(name)?))
     }
 
-    /// The bindings of a virtual host with their sources, without the implicit ones of the default exchange.
+    /// The bindings of a virtual host with their sources, without the implicit ones of the default
+    /// exchange.
     pub fn bindings<'a>(
         &'a self,
         vhost: &str,

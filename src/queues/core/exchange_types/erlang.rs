@@ -1,4 +1,5 @@
-//! The hash functions that RabbitMQ takes from Erlang, so that a key goes to the same queue as there.
+//! The hash functions that RabbitMQ takes from Erlang, so that a key goes to the same queue as
+//! there.
 
 const GOLDEN_RATIO: u32 = 0x9e37_79b9;
 
@@ -24,7 +25,8 @@ pub fn hash_float(number: f64) -> u32 {
     truncate(add_words(0, (bits >> 32) as u32, bits as u32, 12))
 }
 
-/// Jump consistent hashing (Lamping and Veach, 2014), with Erlang's generator `exs1024` seeded by the key.
+/// Jump consistent hashing (Lamping and Veach, 2014), with Erlang's generator `exs1024` seeded by
+/// the key.
 pub fn bucket(key: u64, buckets: u64) -> u64 {
     let (mut random, mut bucket) = (Xorshift1024::new(key), 0);
     loop {

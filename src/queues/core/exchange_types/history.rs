@@ -31,7 +31,8 @@ impl History {
         }
     }
 
-    /// Adds a message, and forgets the oldest beyond the length or `bytes_max`. False if `bytes_max` has cost one.
+    /// Adds a message, and forgets the oldest beyond the length or `bytes_max`. False if
+    /// `bytes_max` has cost one.
     pub fn push(&mut self, message: Remembered, bytes_max: usize) -> bool {
         self.bytes += message.bytes;
         self.messages.push_back(message);

@@ -1,5 +1,5 @@
-//! The selectors of an `x-jms-topic` exchange. RabbitMQ's JMS client compiles a selector to an Erlang term, such as
-//! `{'>',{'ident',<<"price">>},10}.`, which is translated back here.
+//! The selectors of an `x-jms-topic` exchange. RabbitMQ's JMS client compiles a selector to an
+//! Erlang term, such as `{'>',{'ident',<<"price">>},10}.`, which is translated back here.
 
 use std::collections::BTreeMap;
 

@@ -42,7 +42,8 @@ pub(crate) enum Router {
     JmsTopic(BTreeMap<Binding, TopicSelector>),
 }
 
-/// A generator that draws through a shared reference, since routing only reads the virtual host. A cell would not be `Sync`.
+/// A generator that draws through a shared reference, since routing only reads the virtual host. A
+/// cell would not be `Sync`.
 #[derive(Debug, Default)]
 pub(crate) struct SharedRng(AtomicU64);
 
@@ -97,7 +98,8 @@ impl Router {
         }
     }
 
-    /// Refuses a binding that this type can't have. `queue` is the type of the destination, if that is a queue.
+    /// Refuses a binding that this type can't have. `queue` is the type of the destination, if that
+    /// is a queue.
     pub fn check(
         &self,
         source: &str,
@@ -170,7 +172,8 @@ impl Router {
         }
     }
 
-    /// Calls `found` with each destination of a message. `keys` are its routing key and those of `CC` and `BCC`.
+    /// Calls `found` with each destination of a message. `keys` are its routing key and those of
+    /// `CC` and `BCC`.
     pub fn route<'a, 'k>(
         &'a self,
         bindings: impl Iterator<Item = &'a Binding>,

@@ -9,13 +9,15 @@ use crate::{Binding, Destination};
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Slots {
-    /// True for a consistent-hash exchange: a destination has as many buckets as the key of its oldest binding says, and the
-    /// oldest comes first. Otherwise each binding has one bucket, in the order of names.
+    /// True for a consistent-hash exchange: a destination has as many buckets as the key of its
+    /// oldest binding says, and the oldest comes first. Otherwise each binding has one bucket, in
+    /// the order of names.
     is_weighted: bool,
     /// Each with its rank, which rises with each new binding.
     bindings: BTreeMap<Binding, u64>,
     last_rank: u64,
-    /// Each destination with the end of its buckets. It is built on demand, so that many changes in a row cost one pass.
+    /// Each destination with the end of its buckets. It is built on demand, so that many changes in
+    /// a row cost one pass.
     row: OnceLock<Vec<(u64, Destination)>>,
 }
 

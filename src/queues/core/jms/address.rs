@@ -89,7 +89,8 @@ impl Address {
         Self::parse(&String::from_utf8_lossy(&message.routing_key), default)
     }
 
-    /// The destination of a message in this queue: the topic if that is a subscription, and else the queue.
+    /// The destination of a message in this queue: the topic if that is a subscription, and else
+    /// the queue.
     pub fn in_queue(queue: &str, message: &Message) -> Self {
         match Self::of_queue(queue) {
             Some(queue) => queue,

@@ -1,8 +1,10 @@
-//! How much work the selectors of topics may do for one sender before the other connections get their turn.
+//! How much work the selectors of topics may do for one sender before the other connections get
+//! their turn.
 
 use tabmq_base::time::{Duration, Instant};
 
-/// The steps for one sender at one time of the clock. The message that exceeds them is still routed.
+/// The steps for one sender at one time of the clock. The message that exceeds them is still
+/// routed.
 const STEPS_MAX: u64 = 1 << 18;
 
 /// What a connection's messages have cost.

@@ -1,4 +1,5 @@
-//! Cron entries as ActiveMQ reads them, in UTC: minute, hour, day of the month, month, and day of the week from 0 for Sunday.
+//! Cron entries as ActiveMQ reads them, in UTC: minute, hour, day of the month, month, and day of
+//! the week from 0 for Sunday.
 
 use tabmq_base::time::Instant;
 
@@ -65,7 +66,8 @@ fn values(part: &str, least: u64, most: u64) -> Option<u64> {
 
 /// Both count from 1. `day` counts from the Unix epoch.
 fn month_and_date(day: u64) -> (u64, u64) {
-    // In cycles of 400 years that begin on a 1st of March, so that a leap day is the last of its year.
+    // In cycles of 400 years that begin on a 1st of March, so that a leap day is the last of its
+    // year.
     let in_cycle = (day + 719_468) % 146_097;
     let year = (in_cycle - in_cycle / 1460 + in_cycle / 36_524 - in_cycle / 146_096) / 365;
     let in_year = in_cycle - (365 * year + year / 4 - year / 100);

@@ -1,6 +1,7 @@
 //! Where a `Message` has the fields of JMS. This is a stored format.
 //!
-//! JMS's properties are its headers. What AMQP has no property for, or none of that size, is a header that begins with `PREFIX`.
+//! JMS's properties are its headers. What AMQP has no property for, or none of that size, is a
+//! header that begins with `PREFIX`.
 
 use bytes::Bytes;
 use tabmq_selector::{Operand, Selector};
@@ -35,7 +36,8 @@ pub const RETURNS: &str = "x-delivery-count";
 /// The options of a job of `tabmq/jobs`.
 pub const JOB_OPTIONS: &str = "x-job-options";
 pub use tabmq_journal::jobs::FILES as JOB_FILES;
-/// Among a delivery's extra headers, only for the page's consumers: the message's id in the events, as a decimal string.
+/// Among a delivery's extra headers, only for the page's consumers: the message's id in the events,
+/// as a decimal string.
 pub const TRACE_ID: &str = "x-tabmq-id";
 /// Among a delivery's extra headers: the message has given its group to this consumer.
 pub const FIRST_OF_GROUP: &str = "JMSXGroupFirstForConsumer";
@@ -116,7 +118,8 @@ pub fn reply_to(message: &Message) -> Option<Address> {
     ))
 }
 
-/// The JMSMessageID for a number of the server. Its last part stays small, since a client's search for duplicates walks the gaps.
+/// The JMSMessageID for a number of the server. Its last part stays small, since a client's search
+/// for duplicates walks the gaps.
 pub fn message_id(number: u64) -> String {
     format!("ID:tabmq:1:{}:{}", number >> 16, number & 0xffff)
 }
@@ -139,7 +142,8 @@ pub(crate) fn group(message: &Message) -> u64 {
     text(message, GROUP_ID).map_or(0, |name| group_named(name) | u64::from(is_last()))
 }
 
-/// True if the selector matches a message that has come back so often. The work is added to `steps`.
+/// True if the selector matches a message that has come back so often. The work is added to
+/// `steps`.
 pub(crate) fn is_selected(
     selector: &Selector,
     message: &Message,

@@ -1,7 +1,9 @@
-//! What JMS adds to queues: destinations, the fields of a message that selectors and groups read, and schedules.
+//! What JMS adds to queues: destinations, the fields of a message that selectors and groups read,
+//! and schedules.
 //!
-//! JMS lives in one virtual host, usually `/`. Its queue is the queue of that name, and its topic is a routing key of `amq.topic`. A
-//! subscription to a topic is a queue that is bound to that exchange, with the arguments `SELECTOR` and `NO_LOCAL`.
+//! JMS lives in one virtual host, usually `/`. Its queue is the queue of that name, and its topic
+//! is a routing key of `amq.topic`. A subscription to a topic is a queue that is bound to that
+//! exchange, with the arguments `SELECTOR` and `NO_LOCAL`.
 
 mod address;
 mod budget;
@@ -23,7 +25,8 @@ use crate::{DeliveryId, Error, ErrorKind, Message, Name, Queues, SessionId, Tabl
 pub const VHOST: &str = "/";
 /// See `JmsSeparation`. Stored data has this name.
 pub(crate) const OWN_VHOST: &str = "tabmq-activemq";
-/// The queue for persistent messages that were rejected or have expired in a queue without a dead-letter exchange.
+/// The queue for persistent messages that were rejected or have expired in a queue without a
+/// dead-letter exchange.
 pub const DEAD_LETTER_QUEUE: &str = "ActiveMQ.DLQ";
 /// The exchange in which scheduled messages wait. A browser can have this name as its queue.
 pub const SCHEDULER: &str = "ActiveMQ.Scheduler";
@@ -35,7 +38,8 @@ pub const SELECTOR: &str = "x-jms-selector";
 pub const NO_LOCAL: &str = "x-jms-no-local";
 /// The argument of a subscription's queue: its topics, as in `Address::list`.
 pub const TOPICS: &str = "x-jms-topics";
-/// The property of a connection, and the argument of a durable subscription's queue, that has the client id.
+/// The property of a connection, and the argument of a durable subscription's queue, that has the
+/// client id.
 pub const CLIENT_ID: &str = "x-jms-client-id";
 /// The argument of a durable subscription's queue that has its name.
 pub const SUBSCRIPTION_NAME: &str = "x-jms-subscription";
@@ -53,9 +57,11 @@ pub struct SubscriberSpec {
     pub selector: Option<Arc<Selector>>,
     /// Those with a higher one are served first.
     pub priority: i64,
-    /// Of such consumers the oldest with the highest priority gets all messages, and all others wait.
+    /// Of such consumers the oldest with the highest priority gets all messages, and all others
+    /// wait.
     pub is_exclusive: bool,
-    /// It is shown the messages that the queue has now, also the held ones, and takes none. Then it is `Cancelled`.
+    /// It is shown the messages that the queue has now, also the held ones, and takes none. Then it
+    /// is `Cancelled`.
     pub is_browser: bool,
 }
 
@@ -123,7 +129,8 @@ pub fn parse_selector(text: &str) -> Result<Option<Selector>, Error> {
     })
 }
 
-/// Returns deliveries to their queues without counting them as delivered. `were_sent` is only for the events.
+/// Returns deliveries to their queues without counting them as delivered. `were_sent` is only for
+/// the events.
 pub fn give_back(
     queues: &mut Queues,
     session: SessionId,

@@ -1,10 +1,12 @@
-//! A backtracking matcher that counts every step. fancy-regex counts only its backtracks, so its limit does not bound the time.
+//! A backtracking matcher that counts every step. fancy-regex counts only its backtracks, so its
+//! limit does not bound the time.
 
 use super::syntax::{self, Anchor, Class, Node};
 
 /// The most steps of one search, whatever the sizes of the name and the expression.
 const STEPS_MAX: usize = 250_000;
-/// The most bytes of an expression, and the most parts that it has when its counted repetitions are written out.
+/// The most bytes of an expression, and the most parts that it has when its counted repetitions are
+/// written out.
 const SIZE_MAX: usize = 20_000;
 const UNSET: usize = usize::MAX;
 
@@ -44,7 +46,8 @@ enum Instruction {
 pub(super) struct Program {
     instructions: Vec<Instruction>,
     classes: Vec<Class>,
-    /// Three for each group: its start, its end, and the start of a round that has not ended. Then one for each loop.
+    /// Three for each group: its start, its end, and the start of a round that has not ended. Then
+    /// one for each loop.
     slots: usize,
     size: usize,
     has_references: bool,
@@ -91,7 +94,8 @@ impl Program {
         Ok(found.transpose()?.is_some())
     }
 
-    /// Enough to run the whole expression at each position, and to scan the rest of the name from there.
+    /// Enough to run the whole expression at each position, and to scan the rest of the name from
+    /// there.
     fn limit(&self, length: usize) -> usize {
         let each = 4 * length + self.instructions.len() + self.size;
         (length + 32).saturating_mul(each).min(STEPS_MAX)
@@ -258,7 +262,8 @@ struct Search<'a> {
     text: &'a [char],
     slots: Vec<usize>,
     stack: Vec<Undo>,
-    /// A bit for each instruction and position. Empty with back references, for which it matters how a place was reached.
+    /// A bit for each instruction and position. Empty with back references, for which it matters
+    /// how a place was reached.
     tried: Vec<u64>,
     /// The lookarounds and atomic groups that are running.
     depth: usize,
@@ -267,8 +272,8 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// Runs from an instruction to its `Match`, and returns the position there, which must be `end` if that is given. The
-    /// branches that it leaves untried are dropped.
+    /// Runs from an instruction to its `Match`, and returns the position there, which must be `end`
+    /// if that is given. The branches that it leaves untried are dropped.
     fn run(
         &mut self,
         mut next: usize,
@@ -374,8 +379,8 @@ impl Search<'_> {
         found
     }
 
-    /// Notes a visit, and returns true for a repeated one, which can find nothing new. That does not hold in an inner run,
-    /// whose success does not end the search.
+    /// Notes a visit, and returns true for a repeated one, which can find nothing new. That does
+    /// not hold in an inner run, whose success does not end the search.
     fn was_tried(&mut self, instruction: usize, at: usize) -> bool {
         let place = instruction * (self.text.len() + 1) + at;
         let Some(word) = self.tried.get_mut(place / 64).filter(|_| self.depth == 0) else {

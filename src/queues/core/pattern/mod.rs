@@ -12,7 +12,8 @@ use backtrack::{GaveUp, Program};
 
 /// The most bytes of a compiled expression.
 const COMPILED_BYTES_MAX: usize = 1 << 20;
-/// The most steps for a list of names, in addition to `LIST_STEPS_PER_BYTE`, which usual expressions stay below.
+/// The most steps for a list of names, in addition to `LIST_STEPS_PER_BYTE`, which usual
+/// expressions stay below.
 const LIST_STEPS: usize = 5_000_000;
 const LIST_STEPS_PER_BYTE: usize = 32;
 
@@ -25,14 +26,17 @@ pub struct Pattern {
 
 #[derive(Debug, Clone)]
 enum Matcher {
-    /// For most expressions, also with lookaheads at the beginning, as in `^(?!amq\.)`. It takes linear time.
+    /// For most expressions, also with lookaheads at the beginning, as in `^(?!amq\.)`. It takes
+    /// linear time.
     Linear {
-        /// What each name that matches contains. Looking for it is much quicker than the expression.
+        /// What each name that matches contains. Looking for it is much quicker than the
+        /// expression.
         literal: String,
         /// Each expression, and whether it must match or must not.
         parts: Vec<(Regex, bool)>,
     },
-    /// For other lookaround, back references and atomic groups. At its step limit it finds no match.
+    /// For other lookaround, back references and atomic groups. At its step limit it finds no
+    /// match.
     Backtracking {
         program: Program,
         has_given_up: Arc<AtomicBool>,
@@ -75,7 +79,8 @@ impl Pattern {
         self.search(name, &mut 0)
     }
 
-    /// `matches` for each name. `None` if they take too many steps together, which does not depend on their order.
+    /// `matches` for each name. `None` if they take too many steps together, which does not depend
+    /// on their order.
     pub fn matches_each(&self, names: &[&str]) -> Option<Vec<bool>> {
         let bytes: usize = names.iter().map(|name| name.len()).sum();
         let (limit, mut steps) = (
@@ -171,7 +176,8 @@ fn literal(text: &str) -> String {
     }
 }
 
-/// Splits `^(?!ahead)after` or `^(?=ahead)after`, unless an alternative follows to which the lookahead would not apply.
+/// Splits `^(?!ahead)after` or `^(?=ahead)after`, unless an alternative follows to which the
+/// lookahead would not apply.
 fn lookahead(text: &str) -> Option<(&str, bool, &str)> {
     let inner = text.strip_prefix("^(?!").or(text.strip_prefix("^(?="))?;
     let (mut depth, mut is_in_class, mut end) = (1, false, None);

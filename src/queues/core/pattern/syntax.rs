@@ -1,4 +1,5 @@
-//! Parses the syntax of PCRE, without recursion, conditions, Unicode properties and verbs. Classes and case folding are ASCII's.
+//! Parses the syntax of PCRE, without recursion, conditions, Unicode properties and verbs. Classes
+//! and case folding are ASCII's.
 
 /// The most groups within each other.
 const DEPTH_MAX: usize = 50;
@@ -141,7 +142,8 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Skips what matches nothing: comments, the ends of `\Q…\E`, and with the flag `x` white space.
+    /// Skips what matches nothing: comments, the ends of `\Q…\E`, and with the flag `x` white
+    /// space.
     fn skip_blanks(&mut self) -> Parsed<()> {
         loop {
             if self.take(r"\E") {

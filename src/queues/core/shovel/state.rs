@@ -1,7 +1,7 @@
 //! The state of the shovels.
 //!
-//! A shovel is `Starting` until the next outputs are taken, and then `Running`. A failure makes it `Terminated`, and it starts
-//! again after its reconnect delay.
+//! A shovel is `Starting` until the next outputs are taken, and then `Running`. A failure makes it
+//! `Terminated`, and it starts again after its reconnect delay.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -14,7 +14,8 @@ use crate::entry::QueueId;
 use crate::session::Held;
 use crate::{ConnectionId, Delivery, Name, SessionId};
 
-/// The ids of the shovels' connections. No server counts that far, and JavaScript can still tell them apart.
+/// The ids of the shovels' connections. No server counts that far, and JavaScript can still tell
+/// them apart.
 const CONNECTIONS: Range<u64> = 1 << 52..1 << 53;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,7 +28,8 @@ impl ShovelId {
             .then(|| Self((connection.0 - CONNECTIONS.start) / 2))
     }
 
-    /// Its consuming and its publishing session. Each has its own connection, since their virtual hosts may differ.
+    /// Its consuming and its publishing session. Each has its own connection, since their virtual
+    /// hosts may differ.
     pub fn sessions(self) -> [SessionId; 2] {
         [0, 1].map(|end| SessionId {
             connection: ConnectionId(CONNECTIONS.start + 2 * self.0 + end),
@@ -42,7 +44,8 @@ pub(crate) struct Shovels {
     pub next_id: u64,
     /// Those that are to start or have messages to publish. They take turns.
     pub active: VecDeque<ShovelId>,
-    /// What stopped shovels have published, by ticket. It stays held in its source queue until its confirm comes.
+    /// What stopped shovels have published, by ticket. It stays held in its source queue until its
+    /// confirm comes.
     pub unconfirmed: BTreeMap<u64, Held>,
     /// The work that they have done since the clock last moved.
     pub work: usize,
@@ -158,6 +161,7 @@ pub struct ShovelView<'a> {
     pub remaining: Option<u64>,
     /// Those of them that it has not yet published.
     pub remaining_unacked: Option<u64>,
-    /// The fields of RabbitMQ's status that describe both ends, such as `src_uri` and `dest_queue`. They have no credentials.
+    /// The fields of RabbitMQ's status that describe both ends, such as `src_uri` and `dest_queue`.
+    /// They have no credentials.
     pub endpoints: Vec<(&'static str, &'a str)>,
 }

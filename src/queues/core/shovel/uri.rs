@@ -92,7 +92,8 @@ impl Uri {
                 .is_none_or(|port| STANDARD_PORTS.contains(&port) || ports.contains(&port))
     }
 
-    /// True if it has no secret, so that the rights of the shovel's author count. A port may have disabled the default login.
+    /// True if it has no secret, so that the rights of the shovel's author count. A port may have
+    /// disabled the default login.
     pub fn is_anonymous(&self) -> bool {
         self.password
             .as_ref()

@@ -1,5 +1,6 @@
-//! What links have changed of a message in one queue: its count of failures, and its annotations. Few entries have any, so they are
-//! kept beside the entries, in the form that ends an entry's record.
+//! What links have changed of a message in one queue: its count of failures, and its annotations.
+//! Few entries have any, so they are kept beside the entries, in the form that ends an entry's
+//! record.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

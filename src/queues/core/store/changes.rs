@@ -1,4 +1,5 @@
-//! Notes which queues have changed, so that the server need not look at all connections of jobs in each turn.
+//! Notes which queues have changed, so that the server need not look at all connections of jobs in
+//! each turn.
 
 use crate::entry::QueueId;
 

@@ -1,4 +1,5 @@
-//! A second copy of each definition, in a later batch. The definitions share a batch, so damage there would cost all queues and users.
+//! A second copy of each definition, in a later batch. The definitions share a batch, so damage
+//! there would cost all queues and users.
 
 use std::collections::BTreeMap;
 
@@ -39,7 +40,8 @@ impl Store {
         }
     }
 
-    /// Takes the loaded copies, by the keys of their definitions, and restores the definitions that are lost.
+    /// Takes the loaded copies, by the keys of their definitions, and restores the definitions that
+    /// are lost.
     pub(super) fn restore_from(&mut self, copies: BTreeMap<Bytes, Bytes>) {
         for (key, value) in &copies {
             if self.definition_offsets.get(key)

@@ -42,7 +42,8 @@ impl Store {
         }
     }
 
-    /// The mark of a definition's last change. Who declares it again waits for this, and not for the writes of others.
+    /// The mark of a definition's last change. Who declares it again waits for this, and not for
+    /// the writes of others.
     pub fn defined_at(&self, key: &[u8]) -> Mark {
         self.definitions
             .get(key)

@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, VecDeque};
 /// The least bytes of journal between two samples.
 const SAMPLE_BYTES: u64 = 16 << 10;
 
-/// The offsets that the journal's start must not pass, called pins. A definition pins its record, and a message the first record of
-/// its content. Entries pin nothing, since they lie behind their content.
+/// The offsets that the journal's start must not pass, called pins. A definition pins its record,
+/// and a message the first record of its content. Entries pin nothing, since they lie behind their
+/// content.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Extent {
     /// A bit for each offset, by `offset / 64`. No word is 0.

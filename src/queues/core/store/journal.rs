@@ -226,8 +226,9 @@ impl Journal {
         }
     }
 
-    /// Writes a record before those of the open group, and maybe into an earlier batch. That is for contents, which mean nothing
-    /// without an entry, so that bodies don't count towards the size of a group.
+    /// Writes a record before those of the open group, and maybe into an earlier batch. That is for
+    /// contents, which mean nothing without an entry, so that bodies don't count towards the size
+    /// of a group.
     pub(super) fn write_ahead(&mut self, record: Record, note: Option<Note>) {
         if self.open.bytes + size(&record) > USUAL_BATCH_BYTES {
             self.seal();

@@ -22,7 +22,8 @@ pub(crate) struct Loading {
     entries: BTreeMap<QueueId, IdMap<(Entry, i64)>>,
     /// The offsets of all pieces but the first.
     pieces: BTreeMap<(MessageId, u32), i64>,
-    /// The memory of the messages that are kept. These are the first ones, which are delivered first.
+    /// The memory of the messages that are kept. These are the first ones, which are delivered
+    /// first.
     memory: usize,
     /// The copies of definitions, by the keys of these.
     copies: BTreeMap<Bytes, Bytes>,
@@ -152,7 +153,8 @@ impl Store {
         Ok(())
     }
 
-    /// True if the journal lacks records: some could not be read, or the one that each journal has is missing.
+    /// True if the journal lacks records: some could not be read, or the one that each journal has
+    /// is missing.
     pub fn is_incomplete(&self) -> bool {
         self.damage.is_some() || self.extent.bytes() > 0 && self.format_offset().is_none()
     }
@@ -177,7 +179,8 @@ impl Store {
             .collect()
     }
 
-    /// Keeps the messages of a queue from expiring or dying. Without its definition they would go nowhere.
+    /// Keeps the messages of a queue from expiring or dying. Without its definition they would go
+    /// nowhere.
     pub fn preserve(&mut self, loading: &mut Loading, queue: QueueId) {
         let Some(entries) = loading.entries.get_mut(&queue) else {
             return;
@@ -229,8 +232,8 @@ impl Store {
             .collect()
     }
 
-    /// Ends loading. `add` gets each entry and whether it has its content, and returns false if the queue does not exist. What a
-    /// crash has left over is deleted.
+    /// Ends loading. `add` gets each entry and whether it has its content, and returns false if the
+    /// queue does not exist. What a crash has left over is deleted.
     pub fn loaded(&mut self, loading: Loading, mut add: impl FnMut(QueueId, Entry, bool) -> bool) {
         let Loading {
             entries,
@@ -252,7 +255,8 @@ impl Store {
                 content.users += 1;
                 self.users += 1;
                 if offset < content.offset {
-                    // The server ended after it wrote the content again, and before it did that for this entry.
+                    // The server ended after it wrote the content again, and before it did that for
+                    // this entry.
                     self.extent.pin(offset);
                     self.write_entry(queue, &entry);
                     self.journal.note(Note::Unpin(offset));
@@ -277,8 +281,9 @@ impl Store {
         }
     }
 
-    /// Deletes a content without entries. On a full disk the predecessor may still run, and write these. But it never writes the
-    /// format between a content and its entries, so the tombstone of an earlier content may overtake the fence.
+    /// Deletes a content without entries. On a full disk the predecessor may still run, and write
+    /// these. But it never writes the format between a content and its entries, so the tombstone of
+    /// an earlier content may overtake the fence.
     fn delete_leftover(&mut self, key: Key, offset: i64) {
         if Some(offset) < self.format_offset() {
             self.journal.remove(key, None);

@@ -12,7 +12,8 @@ use crate::mutation::{Mutation, mutated};
 use crate::{DeathReason, Message, MessageId, Record};
 
 impl Store {
-    /// A copy of a message in one buffer of its own, so that it holds on to no large input. That buffer is its content.
+    /// A copy of a message in one buffer of its own, so that it holds on to no large input. That
+    /// buffer is its content.
     pub fn detach(&mut self, message: &Message) -> (Arc<Message>, Bytes) {
         let value = record::content(message, &mut self.scratch);
         let copy = record::read_content(value.clone(), Some(&message.exchange));
@@ -75,8 +76,8 @@ impl Store {
         }
     }
 
-    /// Writes that an entry has died, when its dead letter has to wait. That keeps a client's rejection, and its transaction whole.
-    /// Other reasons arise again after a restart.
+    /// Writes that an entry has died, when its dead letter has to wait. That keeps a client's
+    /// rejection, and its transaction whole. Other reasons arise again after a restart.
     pub fn write_death(&mut self, queue: QueueId, entry: Entry, death: Option<DeathReason>) {
         if matches!(
             death,
@@ -192,8 +193,9 @@ impl Store {
         self.free_early(id);
     }
 
-    /// On a full disk, trimming does not wait for the tombstones. That is safe for a message that nothing replaces: if the
-    /// server ends now, loading finds entries without a content, and drops them.
+    /// On a full disk, trimming does not wait for the tombstones. That is safe for a message that
+    /// nothing replaces: if the server ends now, loading finds entries without a content, and drops
+    /// them.
     pub(super) fn free_early(&mut self, id: MessageId) {
         if self.is_disk_full
             && self
@@ -273,7 +275,8 @@ impl Store {
         }
     }
 
-    /// A content that was written again keeps its old pin until `Note::Unpin`, since its entries follow it.
+    /// A content that was written again keeps its old pin until `Note::Unpin`, since its entries
+    /// follow it.
     fn place(&mut self, id: MessageId, offset: i64) {
         let Some(content) = self.contents.get_mut(id.0) else {
             return;

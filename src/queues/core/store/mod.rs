@@ -1,4 +1,5 @@
-//! What is durable: its records, their way into the journal and back, and the part of the journal that is still needed.
+//! What is durable: its records, their way into the journal and back, and the part of the journal
+//! that is still needed.
 
 mod amendments;
 mod changes;

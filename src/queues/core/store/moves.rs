@@ -1,7 +1,8 @@
 //! The jobs whose move to another queue is not committed.
 //!
-//! A move writes a new message, which a full disk refuses. The job is still stored at its old place, so it may run. Its end must
-//! then free that place, or there might never be room for the move.
+//! A move writes a new message, which a full disk refuses. The job is still stored at its old
+//! place, so it may run. Its end must then free that place, or there might never be room for the
+//! move.
 
 use tabmq_journal::jobs;
 

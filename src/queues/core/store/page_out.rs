@@ -1,5 +1,6 @@
-//! Moves a backlog of messages that are not durable into the journal. Only their contents are written: without entries, the next
-//! server deletes them when it loads. No confirm or delivery waits for these writes.
+//! Moves a backlog of messages that are not durable into the journal. Only their contents are
+//! written: without entries, the next server deletes them when it loads. No confirm or delivery
+//! waits for these writes.
 
 use super::journal::Note;
 use super::record;

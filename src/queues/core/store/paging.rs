@@ -1,7 +1,8 @@
 //! Reading messages again that have left memory.
 //!
-//! Who needs one takes a lease, which keeps the content in the journal until `redeem` or `end_lease`. The live messages that come
-//! with the same fetch go into the cache, which is the read-ahead.
+//! Who needs one takes a lease, which keeps the content in the journal until `redeem` or
+//! `end_lease`. The live messages that come with the same fetch go into the cache, which is the
+//! read-ahead.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -89,7 +90,8 @@ impl Store {
             .get_mut(&id)
             .filter(|wanted| wanted.result.is_none());
         let count = record::pieces(content.bytes);
-        // More would push out its own beginning, which is needed first, or what another reader is about to use.
+        // More would push out its own beginning, which is needed first, or what another reader is
+        // about to use.
         let has_room = self.ahead_bytes < self.cache_bytes_max / 3;
         let is_ahead =
             has_room && count == 1 && content.message.is_none() && content.offset == offset;
@@ -126,7 +128,8 @@ impl Store {
     /// All records in this range were given to `read`.
     pub fn read_range(&mut self, offsets: &Range<i64>) {
         self.ahead_bytes = 0;
-        // While a second copy is on its way, compaction may take the first before the server hears of the commit.
+        // While a second copy is on its way, compaction may take the first before the server hears
+        // of the commit.
         let may_move = !self.journal.is_committed(self.rewritten);
         for (id, wanted) in &mut self.wanted {
             if wanted.result.is_some() || !offsets.contains(&wanted.cursor) {
@@ -136,7 +139,8 @@ impl Store {
                 .contents
                 .get_mut(id.0)
                 .map_or(0, |content| content.offset);
-            // A message can leave the cache when its first piece is committed, and its last one is not.
+            // A message can leave the cache when its first piece is committed, and its last one is
+            // not.
             let is_at_end =
                 offsets.end >= self.extent.end() && self.journal.uncommitted_bytes() == 0;
             let has_more = !wanted.pieces.is_empty() && !is_at_end;

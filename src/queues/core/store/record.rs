@@ -1,4 +1,5 @@
-//! Converts between the queues' types and the journal's records, which `src/journal/record.rs` describes.
+//! Converts between the queues' types and the journal's records, which `src/journal/record.rs`
+//! describes.
 
 use bytes::{Buf, BufMut, Bytes};
 use tabmq_base::time::Instant;
@@ -207,7 +208,8 @@ pub(crate) fn entry(entry: &Entry) -> ([u8; 27], usize) {
     (value, length)
 }
 
-/// The journal does not know who has seen a message, so each counts as redelivered. Also returns its amendments.
+/// The journal does not know who has seen a message, so each counts as redelivered. Also returns
+/// its amendments.
 pub(crate) fn read_entry(
     message: MessageId,
     mut value: &[u8],

@@ -1,8 +1,8 @@
 //! The uncommitted tombstones that may overtake other records.
 //!
-//! A full disk takes only tombstones, and in the journal's order these wait behind messages. So the server writes them ahead,
-//! and once more at their turn. A tombstone must not overtake what replaces its entry, such as a dead letter. And it is useless
-//! before a value of its own key.
+//! A full disk takes only tombstones, and in the journal's order these wait behind messages. So the
+//! server writes them ahead, and once more at their turn. A tombstone must not overtake what
+//! replaces its entry, such as a dead letter. And it is useless before a value of its own key.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;

@@ -8,10 +8,11 @@ use crate::{Message, MessageId};
 
 /// The definitions are written again after this many bytes of journal, plus 16 times their own.
 const DEFINITIONS_AFTER_BYTES: u64 = 32 << 10;
-/// Old messages are written again when the journal has this many bytes, plus 4 times those of the live records.
+/// Old messages are written again when the journal has this many bytes, plus 4 times those of the
+/// live records.
 const MESSAGES_AFTER_BYTES: u64 = 128 << 10;
-/// The messages before damaged offsets are written again when the journal has grown by this many bytes. Brokers don't compact a
-/// damaged log, so it must be trimmed beyond the damage.
+/// The messages before damaged offsets are written again when the journal has grown by this many
+/// bytes. Brokers don't compact a damaged log, so it must be trimmed beyond the damage.
 const DAMAGE_AFTER_BYTES: u64 = 1 << 20;
 /// What an entry takes in the journal.
 const ENTRY_BYTES: u64 = 52;
@@ -19,8 +20,8 @@ const ENTRY_BYTES: u64 = 52;
 const STEP: (usize, u64) = (1024, 1 << 20);
 
 impl Store {
-    /// Keeps the definitions near the journal's end, also while a backlog grows. On a full disk it is too late for that, and
-    /// consumers could free nothing behind them.
+    /// Keeps the definitions near the journal's end, also while a backlog grows. On a full disk it
+    /// is too late for that, and consumers could free nothing behind them.
     pub fn rewrite_definitions(&mut self) {
         let (bytes_then, mark) = self.definitions_written;
         let is_due =
@@ -101,7 +102,8 @@ impl Store {
         ids
     }
 
-    /// Writes a message and its entries again, unless it has other users than these: an entry that is about to die, or a lease.
+    /// Writes a message and its entries again, unless it has other users than these: an entry that
+    /// is about to die, or a lease.
     pub fn rewrite(&mut self, id: MessageId, message: &Message, entries: &[(QueueId, Entry)]) {
         let Some(content) = self.contents.get_mut(id.0) else {
             return;

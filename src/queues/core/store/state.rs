@@ -32,7 +32,8 @@ pub(super) struct Content {
     pub bytes: u32,
     /// Its entries and leases. At 0 it stays until its tombstone is committed.
     pub users: u32,
-    /// Its entries that were removed in a group that is not committed. What replaces them may still be lost.
+    /// Its entries that were removed in a group that is not committed. What replaces them may still
+    /// be lost.
     pub moves: u32,
     pub message: Option<Arc<Message>>,
 }
@@ -100,7 +101,8 @@ impl Content {
 #[derive(Debug, Clone)]
 pub(crate) enum Fetched {
     Message(Arc<Message>),
-    /// The journal does not have it any more. An earlier server has trimmed it after its ack, or the cluster has lost it.
+    /// The journal does not have it any more. An earlier server has trimmed it after its ack, or
+    /// the cluster has lost it.
     Lost,
 }
 
@@ -114,7 +116,8 @@ pub(super) struct Wanted {
     pub result: Option<Fetched>,
 }
 
-/// The contents of messages and the durable definitions: in the journal, and as far as they fit, in memory.
+/// The contents of messages and the durable definitions: in the journal, and as far as they fit, in
+/// memory.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Store {
     pub journal: Journal,
@@ -137,7 +140,8 @@ pub(crate) struct Store {
     pub moving_job: Option<(QueueId, MessageId)>,
     /// The entries that each uncommitted message of a job replaces, oldest first.
     pub(super) old_places: BTreeMap<MessageId, Vec<(QueueId, MessageId)>>,
-    /// The header `jobs::ADDED` of the messages that have it, so that a list needs no contents for its order.
+    /// The header `jobs::ADDED` of the messages that have it, so that a list needs no contents for
+    /// its order.
     pub first_messages: BTreeMap<MessageId, u64>,
 
     pub(super) cache_bytes_max: usize,
@@ -149,7 +153,8 @@ pub(crate) struct Store {
     /// The order in which committed contents leave memory. It also has some that were deleted.
     pub(super) cache_order: VecDeque<MessageId>,
     pub(super) wanted: BTreeMap<MessageId, Wanted>,
-    /// The order in which they are read, so that nobody waits for ever behind one who reads an older part.
+    /// The order in which they are read, so that nobody waits for ever behind one who reads an
+    /// older part.
     pub(super) wanted_order: VecDeque<MessageId>,
 
     /// Each value, with the mark of its last change.
@@ -162,7 +167,8 @@ pub(crate) struct Store {
     pub(super) copies_due_at: Option<Instant>,
     /// True if the host has the copies written.
     pub(super) keeps_copies: bool,
-    /// True from a rewrite of the definitions until that of their copies. The next rewrite must not share their batch.
+    /// True from a rewrite of the definitions until that of their copies. The next rewrite must not
+    /// share their batch.
     pub(super) awaits_copies: bool,
     /// The definitions that have a copy.
     pub(super) copied: BTreeSet<Bytes>,
@@ -214,7 +220,8 @@ impl Store {
             .map(|content| (content.offset, content.bytes))
     }
 
-    /// Counts a committed content that is in memory, and makes room by dropping those that came first.
+    /// Counts a committed content that is in memory, and makes room by dropping those that came
+    /// first.
     pub(super) fn cache(&mut self, id: MessageId, memory: usize) {
         self.cache_order.push_back(id);
         self.cache_bytes += memory;

@@ -1,4 +1,5 @@
-//! Which published message a record of a stream is. A record does not have the message's id, so the last appends are remembered.
+//! Which published message a record of a stream is. A record does not have the message's id, so the
+//! last appends are remembered.
 
 use std::collections::VecDeque;
 

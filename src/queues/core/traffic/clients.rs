@@ -123,7 +123,8 @@ impl Party {
 }
 
 impl ClientTraffic {
-    /// True for its first publishes in each second, which are recorded however busy the other clients are.
+    /// True for its first publishes in each second, which are recorded however busy the other
+    /// clients are.
     pub(crate) fn takes_share(&mut self, now: Instant) -> bool {
         let (second, taken) = self.share;
         self.share = (

@@ -1,7 +1,9 @@
-//! The recording of recent traffic: the last messages with their content and their steps, and counts for each client.
+//! The recording of recent traffic: the last messages with their content and their steps, and
+//! counts for each client.
 //!
-//! It costs nothing while it is off. While it is on, it keeps at most `MESSAGES_MAX` messages and `BYTES_MAX` bytes, and forgets the
-//! oldest. Under load it keeps only a sample. The counts include every message.
+//! It costs nothing while it is off. While it is on, it keeps at most `MESSAGES_MAX` messages and
+//! `BYTES_MAX` bytes, and forgets the oldest. Under load it keeps only a sample. The counts include
+//! every message.
 
 mod appends;
 mod clients;

@@ -119,7 +119,8 @@ impl Routing {
 }
 
 impl Content {
-    /// `detached` is the message in a buffer of its own, which is shared unless the body must be cut.
+    /// `detached` is the message in a buffer of its own, which is shared unless the body must be
+    /// cut.
     pub(crate) fn new(
         message: &Message,
         detached: Option<Arc<Message>>,

@@ -1,18 +1,21 @@
-//! Which messages are recorded under load. Recording one costs about a quarter of what the server does for it otherwise.
+//! Which messages are recorded under load. Recording one costs about a quarter of what the server
+//! does for it otherwise.
 
 use tabmq_base::time::{Duration, Instant};
 
 /// So many messages are recorded at once, and after them one in each `EVERY_MS`.
 const BURST: u64 = 2000;
 const EVERY_MS: u64 = 2;
-/// After a publish was left out, older messages are left out for this long, since they could have only a part of their history.
+/// After a publish was left out, older messages are left out for this long, since they could have
+/// only a part of their history.
 const CALM: Duration = Duration::from_secs(1);
 
 /// Why a message might be recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Occasion {
     Published,
-    /// It is unroutable, or dies. These have a budget of their own, so that a flood does not hide them.
+    /// It is unroutable, or dies. These have a budget of their own, so that a flood does not hide
+    /// them.
     Failed,
     /// It is delivered or settled, and its publish is not recorded.
     Seen,

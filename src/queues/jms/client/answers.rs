@@ -1,4 +1,5 @@
-//! The answers to requests, which leave in the order of the requests, each when what it has stored is committed.
+//! The answers to requests, which leave in the order of the requests, each when what it has stored
+//! is committed.
 
 use std::collections::VecDeque;
 

@@ -31,7 +31,8 @@ pub(super) struct Unacked {
 #[derive(Debug, Clone)]
 pub(super) struct Consumer {
     pub spec: SubscriberSpec,
-    /// Its consumers in the queues, except those that a wildcard has added later. Each with its queue, if it has named that.
+    /// Its consumers in the queues, except those that a wildcard has added later. Each with its
+    /// queue, if it has named that.
     pub sources: Vec<(ConsumerId, Option<Address>)>,
     /// The one of them that reads its topics.
     pub subscription: Option<ConsumerId>,
@@ -80,7 +81,8 @@ impl Consumer {
 }
 
 impl Client {
-    /// The sequence number of a consumer's unsettled message with this JMSMessageID. `hint` is tried first.
+    /// The sequence number of a consumer's unsettled message with this JMSMessageID. `hint` is
+    /// tried first.
     pub fn find(&self, consumer: ConsumerNumber, id: &[u8], hint: Option<u64>) -> Option<u64> {
         let (unacked, id) = (&self.consumers.get(&consumer)?.unacked, fields::hash(id));
         let hint = hint.filter(|hint| unacked.get(hint).is_some_and(|it| it.id == id));
@@ -113,7 +115,8 @@ impl Client {
             .add_credit(session, if consumer.is_started { more } else { 0 });
     }
 
-    /// Asks for one message for a consumer without a prefetch. If none has come by `until`, `Event::Nothing` follows.
+    /// Asks for one message for a consumer without a prefetch. If none has come by `until`,
+    /// `Event::Nothing` follows.
     pub fn pull(&mut self, number: ConsumerNumber, until: Option<Instant>, context: &mut Context) {
         let session = self.session(number);
         let Some(consumer) = self
@@ -134,7 +137,8 @@ impl Client {
         self.end_pulls(context);
     }
 
-    /// Ends consumers. Of their unsettled messages, those up to this sequence number count as delivered.
+    /// Ends consumers. Of their unsettled messages, those up to this sequence number count as
+    /// delivered.
     pub fn unsubscribe(
         &mut self,
         numbers: &[ConsumerNumber],

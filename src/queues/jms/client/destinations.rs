@@ -96,7 +96,8 @@ pub(super) fn check_parts(parts: &[Address]) -> Result<(), Error> {
         .map_err(|error| Exception::InvalidDestination.because(error.text))
 }
 
-/// The name of a durable subscription's queue: `subscription://CLIENT/NAME`. This is a stored format.
+/// The name of a durable subscription's queue: `subscription://CLIENT/NAME`. This is a stored
+/// format.
 pub(super) fn durable_queue(client_id: &str, name: &str) -> String {
     let escaped = |text: &str| {
         [("%", "%25"), ("/", "%2F"), ("\r", "%0D"), ("\n", "%0A")]

@@ -1,6 +1,8 @@
-//! What a client of AMQP 1.0 needs besides: consumers that go by credit instead of a prefetch, and messages that return to their queue.
+//! What a client of AMQP 1.0 needs besides: consumers that go by credit instead of a prefetch, and
+//! messages that return to their queue.
 //!
-//! A consumer's credit in the queues is the client's, less the deliveries that are on their way here and those that were kept.
+//! A consumer's credit in the queues is the client's, less the deliveries that are on their way
+//! here and those that were kept.
 
 use std::collections::VecDeque;
 
@@ -18,11 +20,12 @@ pub type Encode = fn(&Dispatch, &Message, Instant) -> Bytes;
 
 /// It is a trait so that the released types get no new methods.
 pub trait Linked {
-    /// Call it before `subscribe`. From then on, a dispatch has the result of `encode` as its body, and `Wire::read` follows each
-    /// event and each change of `Link::is_blocked`.
+    /// Call it before `subscribe`. From then on, a dispatch has the result of `encode` as its body,
+    /// and `Wire::read` follows each event and each change of `Link::is_blocked`.
     fn use_links(&mut self, encode: Encode);
 
-    /// Says whether a producer waits for credit that a block withholds, for `Connection::is_held_up`.
+    /// Says whether a producer waits for credit that a block withholds, for
+    /// `Connection::is_held_up`.
     fn set_starved(&mut self, is_starved: bool);
 
     /// As `send`. `complete` gets the message in the form of the queues.
@@ -34,8 +37,8 @@ pub trait Linked {
         context: &mut Context,
     ) -> Result<(), Error>;
 
-    /// Lets exactly so many more messages go to a consumer without a prefetch. With `drains`, `Event::Nothing` ends the credit
-    /// when there are no more.
+    /// Lets exactly so many more messages go to a consumer without a prefetch. With `drains`,
+    /// `Event::Nothing` ends the credit when there are no more.
     fn set_credit(
         &mut self,
         number: ConsumerNumber,
@@ -77,7 +80,8 @@ impl Credit {
         i64::from(self.left) - self.kept.len() as i64 > queues.credit(session)
     }
 
-    /// Pays for a delivery. Those without credit go back together, so that they keep their order. A browser's must stay.
+    /// Pays for a delivery. Those without credit go back together, so that they keep their order. A
+    /// browser's must stay.
     pub fn admit(
         &mut self,
         session: SessionId,

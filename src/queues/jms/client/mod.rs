@@ -1,6 +1,7 @@
 //! One client: its consumers, its transactions, and the answers to its requests.
 //!
-//! Session 0 of the queues sends and waits for commits. Each consumer has a session of its own, whose credit is its prefetch.
+//! Session 0 of the queues sends and waits for commits. Each consumer has a session of its own,
+//! whose credit is its prefetch.
 
 mod answers;
 mod consume;
@@ -150,7 +151,8 @@ impl Client {
         }
     }
 
-    /// Checks a password, before `connect`. If the port has no users, anybody is let in, as by ActiveMQ's default.
+    /// Checks a password, before `connect`. If the port has no users, anybody is let in, as by
+    /// ActiveMQ's default.
     pub fn authenticate(&mut self, user: Option<&str>, password: &[u8]) -> Result<(), Error> {
         let is_known =
             |users: &PortUsers| user.and_then(|user| users.check(user, password)) == Some(true);
@@ -212,7 +214,8 @@ impl Client {
         self.client_id.as_ref()
     }
 
-    /// Rolls back its transactions, ends its consumers, and frees its client id. An answer waits for all that it has stored.
+    /// Rolls back its transactions, ends its consumers, and frees its client id. An answer waits
+    /// for all that it has stored.
     pub fn close(&mut self, context: &mut Context) {
         for name in Vec::from_iter(self.transactions.keys().cloned()) {
             self.rollback(&name, context).ok();

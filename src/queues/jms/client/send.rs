@@ -1,4 +1,5 @@
-//! Sends: at once, or held in a transaction. And the requests to the scheduler, which are messages too.
+//! Sends: at once, or held in a transaction. And the requests to the scheduler, which are messages
+//! too.
 
 use std::ops::RangeInclusive;
 
@@ -24,7 +25,8 @@ pub struct Sending {
     pub message: JmsMessage,
     /// The size of its frame.
     pub bytes: usize,
-    /// Of a client that repeats sends when it reconnects: the producer, and the message's number there.
+    /// Of a client that repeats sends when it reconnects: the producer, and the message's number
+    /// there.
     pub producer: Option<(Bytes, i64)>,
 }
 

@@ -96,7 +96,8 @@ impl Transaction {
 }
 
 impl Client {
-    /// Settles a consumer's messages with these sequence numbers: at once, or when the transaction is committed.
+    /// Settles a consumer's messages with these sequence numbers: at once, or when the transaction
+    /// is committed.
     pub fn settle(
         &mut self,
         number: ConsumerNumber,
@@ -149,7 +150,8 @@ impl Client {
         Ok(())
     }
 
-    /// Lets the unsettled messages count no more towards the prefetch. The client may still settle them.
+    /// Lets the unsettled messages count no more towards the prefetch. The client may still settle
+    /// them.
     pub(crate) fn free_prefetch(&mut self, context: &mut Context) {
         for number in Vec::from_iter(self.consumers.keys().copied()) {
             // A link has the credit that its client grants.
@@ -195,7 +197,8 @@ impl Client {
         self.transaction(name).map(drop)
     }
 
-    /// Makes a transaction's commit fail, because a part of it has failed without the program hearing of it.
+    /// Makes a transaction's commit fail, because a part of it has failed without the program
+    /// hearing of it.
     pub fn fail_transaction(&mut self, name: &[u8], error: &Error) {
         // A reply to a requester that has gone must not keep its request from being committed.
         if error.exception != Exception::DestinationDoesNotExist {
@@ -237,7 +240,8 @@ impl Client {
         Ok(())
     }
 
-    /// Drops a transaction's sends. Its messages stay with their consumers, and can be settled again.
+    /// Drops a transaction's sends. Its messages stay with their consumers, and can be settled
+    /// again.
     pub fn rollback(&mut self, name: &[u8], context: &mut Context) -> Result<(), Error> {
         let Transaction { settlements, .. } = self.take_transaction(name)?;
         for Settlement {

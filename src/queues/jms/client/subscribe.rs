@@ -217,7 +217,8 @@ impl Client {
             (jms::NO_LOCAL, asked.no_local.then_some(&*client_id)),
             (jms::CLIENT_ID, Some(&*client_id)),
             (jms::SUBSCRIPTION_NAME, asked.durable.as_deref()),
-            // Not the virtual host's default: a quorum queue would store all messages, and limit their deliveries.
+            // Not the virtual host's default: a quorum queue would store all messages, and limit
+            // their deliveries.
             ("x-queue-type", Some("classic")),
         ];
         let arguments: Table = arguments

@@ -1,10 +1,11 @@
 //! `POST /api/definitions`: loads RabbitMQ's definitions.json.
 //!
-//! A mistake that RabbitMQ refuses too, such as a queue in a missing virtual host, refuses the whole file. The definitions are
-//! first loaded into a scratch `Queues`, which has copies of the existing things that they name, so then nothing has changed.
+//! A mistake that RabbitMQ refuses too, such as a queue in a missing virtual host, refuses the
+//! whole file. The definitions are first loaded into a scratch `Queues`, which has copies of the
+//! existing things that they name, so then nothing has changed.
 //!
-//! An item that RabbitMQ can load and tabmq can't, such as the exchange of a plugin, is skipped with all that needs it. As in RabbitMQ,
-//! an existing queue or exchange stays as it is.
+//! An item that RabbitMQ can load and tabmq can't, such as the exchange of a plugin, is skipped
+//! with all that needs it. As in RabbitMQ, an existing queue or exchange stays as it is.
 //!
 //! The response is 204, or 200 with `{ ignored }`: a sentence for each thing that was not loaded.
 
@@ -26,7 +27,8 @@ use crate::resources::{accounts, bindings, topology};
 
 type Load = fn(&mut Import, Fields) -> Result<(), Error>;
 
-/// The lists, in the order in which they are loaded. The first `GLOBAL_LISTS` are not for a single virtual host.
+/// The lists, in the order in which they are loaded. The first `GLOBAL_LISTS` are not for a single
+/// virtual host.
 const LISTS: [(&str, Load); 10] = [
     ("users", |import, fields| import.user(fields)),
     ("vhosts", |import, fields| import.vhost(fields)),
@@ -126,7 +128,8 @@ fn list<'a>(definitions: Fields<'a>, name: &str) -> Result<&'a [Json], Error> {
         .ok_or_else(|| wrong(name, "a list", value))
 }
 
-/// Empty queues with copies of what the definitions name and `real` has. What can't be copied is reported by the import.
+/// Empty queues with copies of what the definitions name and `real` has. What can't be copied is
+/// reported by the import.
 fn scratch(real: &Queues, definitions: Fields, vhost: Option<&str>) -> Queues {
     let mut scratch = Queues::new(
         real.now(),
@@ -403,7 +406,8 @@ impl Import<'_> {
     fn queue(&mut self, fields: Fields) -> Result<(), Error> {
         let (vhost, name) = (self.open(fields)?, fields.name("name")?);
         let mut spec = topology::queue_of(fields, true)?;
-        // `rabbitmqctl export_definitions` writes the type beside the arguments, and some versions write its Erlang module.
+        // `rabbitmqctl export_definitions` writes the type beside the arguments, and some versions
+        // write its Erlang module.
         let argument = spec.arguments.get("x-queue-type");
         let kind = argument
             .map_or(fields.text("type")?, tabmq_queues::Value::as_str)
@@ -514,7 +518,8 @@ impl Import<'_> {
         }
     }
 
-    /// Opens the session in an item's virtual host, and returns that. An export of a single one names none: then it is `/`.
+    /// Opens the session in an item's virtual host, and returns that. An export of a single one
+    /// names none: then it is `/`.
     fn open(&mut self, fields: Fields) -> Result<Name, Error> {
         let vhost = self.vhost.or(fields.text("vhost")?).unwrap_or("/");
         if self.queues.vhost(vhost).is_none() {

@@ -3,7 +3,8 @@
 use tabmq_queues::jms::{Address, AddressKind, fields};
 use tabmq_queues::{Message, Queues, SessionId, Value};
 
-/// The properties that a message gets with its death. A part of a composite send has an original destination too, but not these.
+/// The properties that a message gets with its death. A part of a composite send has an original
+/// destination too, but not these.
 const ORIGINAL_EXPIRATION: &str = "originalExpiration";
 const CAUSE: &str = "dlqDeliveryFailureCause";
 
@@ -17,7 +18,8 @@ pub fn move_back(queues: &mut Queues, session: SessionId, dead_letter: &Message)
     })
 }
 
-/// The queue in which a dead letter has died last, and the message with the exchange and routing key that it had there.
+/// The queue in which a dead letter has died last, and the message with the exchange and routing
+/// key that it had there.
 fn before_death(dead_letter: &Message) -> Option<(&str, Message)> {
     let Value::Array(deaths) = dead_letter.properties.headers.as_ref()?.get("x-death")? else {
         return None;

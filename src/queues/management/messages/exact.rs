@@ -1,7 +1,8 @@
-//! Messages as JSON without loss, both ways. RabbitMQ's own form drops the types of headers, and JavaScript rounds its large numbers.
+//! Messages as JSON without loss, both ways. RabbitMQ's own form drops the types of headers, and
+//! JavaScript rounds its large numbers.
 //!
-//! A text is a string, or `{ "base64": … }` if it is not UTF-8. A header is `[name, type, value]`, and an element of an array is
-//! `[type, value]`. Floats and numbers of 64 bits are strings.
+//! A text is a string, or `{ "base64": … }` if it is not UTF-8. A header is `[name, type, value]`,
+//! and an element of an array is `[type, value]`. Floats and numbers of 64 bits are strings.
 
 use std::str::FromStr;
 
@@ -19,8 +20,9 @@ const VALUE_BYTES_MAX: usize = 1 << 20;
 
 /// `body_bytes` is the size of the whole body, of which the first `shown` bytes are given.
 ///
-/// `has_sections` says that the reserved header of AMQP 1.0 was left out. `text` has the start and the end of an encoded string
-/// or binary. `json` shows any other value, if its body is given whole.
+/// `has_sections` says that the reserved header of AMQP 1.0 was left out. `text` has the start and
+/// the end of an encoded string or binary. `json` shows any other value, if its body is given
+/// whole.
 pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: usize) -> Json {
     let mut properties = message.properties.clone();
     amqp1::drop_sections(&mut properties);

@@ -1,5 +1,5 @@
-//! Single messages of any queue, for the page: their ids, their exact content, and publishing, moving and deleting one. All of it is
-//! for administrators.
+//! Single messages of any queue, for the page: their ids, their exact content, and publishing,
+//! moving and deleting one. All of it is for administrators.
 
 use std::collections::VecDeque;
 use std::fmt::Write;
@@ -154,7 +154,8 @@ impl Inspection {
         })
     }
 
-    /// To the `destination` of JMS, into the `queue` with its own exchange and routing key, or else to the message's exchange.
+    /// To the `destination` of JMS, into the `queue` with its own exchange and routing key, or else
+    /// to the message's exchange.
     pub fn publish(call: &mut Call, vhost: &str) -> Reply<Self> {
         open(call, vhost)?;
         let body = call.json()?;

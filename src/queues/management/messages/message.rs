@@ -7,7 +7,8 @@ use tabmq_queues::{Delivery, Error, Message, Properties, amqp1};
 
 use crate::request::json::{Fields, invalid, merged, short, table_json, text_json};
 
-/// The most bytes of a message's properties. They must fit into one frame of a consumer, which has 128 KiB by default.
+/// The most bytes of a message's properties. They must fit into one frame of a consumer, which has
+/// 128 KiB by default.
 const PROPERTIES_BYTES_MAX: usize = 128_000;
 
 /// How a message's body is shown.

@@ -1,7 +1,8 @@
-//! The requests that publish or take messages. They wait for outputs of the queues, since a body may be only in the journal.
+//! The requests that publish or take messages. They wait for outputs of the queues, since a body
+//! may be only in the journal.
 //!
-//! A request that takes messages asks for some, and then for a barrier, which comes after them. At the barrier it asks for more,
-//! or ends.
+//! A request that takes messages asks for some, and then for a barrier, which comes after them. At
+//! the barrier it asks for more, or ends.
 
 use serde_json::{Value as Json, json};
 use tabmq_queues::access::Access;
@@ -65,7 +66,8 @@ pub struct Get {
 pub struct Retry {
     vhost: Name,
     queue: Name,
-    /// The messages that are still to be asked for. Those that die again meanwhile are not among them.
+    /// The messages that are still to be asked for. Those that die again meanwhile are not among
+    /// them.
     wanted: u64,
     retried: u64,
     move_back: MoveBack,
@@ -173,8 +175,8 @@ impl Transfer {
         !matches!(self, Self::Inspect(inspection) if !inspection.is_change())
     }
 
-    /// Takes an output of the request's connection. Returns the response at the end. Then the connection must be closed, which
-    /// requeues what it holds.
+    /// Takes an output of the request's connection. Returns the response at the end. Then the
+    /// connection must be closed, which requeues what it holds.
     pub fn output(
         &mut self,
         session: SessionId,
@@ -229,7 +231,8 @@ impl Transfer {
                         &json!({ "retried": retry.retried, "left": left }),
                     ));
                 }
-                // Waiting for the commit keeps a long retry from filling memory with records, and lets clients have their turn.
+                // Waiting for the commit keeps a long retry from filling memory with records, and
+                // lets clients have their turn.
                 queues.barrier(session, true);
             }
             _ => {}
@@ -295,7 +298,8 @@ impl List {
 }
 
 impl Get {
-    /// Asks for the next message: one at a time, so that none is taken for which the response has no room. True if it will come.
+    /// Asks for the next message: one at a time, so that none is taken for which the response has
+    /// no room. True if it will come.
     fn ask(
         &mut self,
         session: SessionId,

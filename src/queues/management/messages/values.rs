@@ -1,4 +1,5 @@
-//! A body that is a map, a list or another value, as the JSON that the page shows. Members keep their order.
+//! A body that is a map, a list or another value, as the JSON that the page shows. Members keep
+//! their order.
 
 use serde_json::Value as Json;
 use tabmq_amqp1::rabbitmq::urn;

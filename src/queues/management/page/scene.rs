@@ -29,9 +29,9 @@ pub(crate) fn get(call: &Call, vhost: &str) -> Reply<Json> {
     Ok(scene(call.queues, vhost, messages_wanted(call)?))
 }
 
-/// The exchanges, bindings, queues, consumers and connections of a virtual host, with the first `messages` of each queue and
-/// consumer. Ids are those of the events. The implicit bindings of the default exchange are left out, and so is
-/// what serves the advisories and schedules of JMS.
+/// The exchanges, bindings, queues, consumers and connections of a virtual host, with the first
+/// `messages` of each queue and consumer. Ids are those of the events. The implicit bindings of the
+/// default exchange are left out, and so is what serves the advisories and schedules of JMS.
 pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
     let is_drawn = |exchange: &str| {
         vhost != queues.jms_vhost() || ![jms::ADVISORIES, jms::SCHEDULER].contains(&exchange)

@@ -1,4 +1,5 @@
-//! The recording of recent traffic, for the page. It shows messages of all users, so it is for administrators.
+//! The recording of recent traffic, for the page. It shows messages of all users, so it is for
+//! administrators.
 
 use serde_json::{Value as Json, json};
 use tabmq_queues::jms::fields;
@@ -16,15 +17,16 @@ use crate::resources::clients;
 
 /// The default of the parameter `count`.
 const COUNT: u64 = 100;
-/// A response takes no further message once its messages have this many steps, or this many bytes of bodies.
+/// A response takes no further message once its messages have this many steps, or this many bytes
+/// of bodies.
 const STEPS_MAX: usize = 10_000;
 const BODY_BYTES_MAX: usize = 4 << 20;
 /// The most connected clients, and the most queues, that are listed.
 const CLIENTS_MAX: usize = 500;
 const QUEUES_MAX: usize = 500;
 
-/// Of the newest `window` messages, up to `count` that have changed since the version `after`, oldest first. If older ones have
-/// changed too, `cut` is the number of the newest of those.
+/// Of the newest `window` messages, up to `count` that have changed since the version `after`,
+/// oldest first. If older ones have changed too, `cut` is the number of the newest of those.
 pub fn messages(call: &Call) -> Reply<Json> {
     let recording = recording(call)?;
     let most = traffic::MESSAGES_MAX as u64;
@@ -76,7 +78,8 @@ pub fn message(call: &Call, id: &str) -> Reply<Json> {
     Ok(recorded_json(call.queues, recorded, shown_bytes(call)?))
 }
 
-/// The counts of the clients since the recording began, and those of the queues since the server started.
+/// The counts of the clients since the recording began, and those of the queues since the server
+/// started.
 pub fn counts(call: &Call) -> Reply<Json> {
     let (recording, queues) = (recording(call)?, &*call.queues);
     let known = recording.clients();

@@ -1,4 +1,5 @@
-//! Warns of the fields that nothing reads, in an item of the definitions or in a request that makes such an item.
+//! Warns of the fields that nothing reads, in an item of the definitions or in a request that makes
+//! such an item.
 
 use std::fmt::Display;
 
@@ -6,7 +7,8 @@ use serde_json::Value as Json;
 use tabmq_queues::Queues;
 use tabmq_queues::audit::Place;
 
-/// The fields of each list besides `name` and `vhost`. Some only repeat the request's path, or name the only node.
+/// The fields of each list besides `name` and `vhost`. Some only repeat the request's path, or name
+/// the only node.
 const FIELDS: [(&str, &[&str]); 9] = [
     (
         "users",

@@ -80,7 +80,8 @@ impl Call<'_> {
         )
     }
 
-    /// Refuses a virtual host that is missing or not the caller's, for a request that looks something up in it.
+    /// Refuses a virtual host that is missing or not the caller's, for a request that looks
+    /// something up in it.
     pub fn see(&self, vhost: &str) -> Reply<()> {
         self.queues.vhost(vhost).ok_or_else(not_found)?;
         allowed(
@@ -97,7 +98,8 @@ impl Call<'_> {
             .collect()
     }
 
-    /// The virtual hosts of a list: the one of the path, or without one all that the caller may look into.
+    /// The virtual hosts of a list: the one of the path, or without one all that the caller may
+    /// look into.
     pub fn vhosts(&self, vhost: Option<&str>) -> Reply<Vec<Name>> {
         match vhost {
             Some(vhost) => self.see(vhost).map(|()| vec![vhost.into()]),

@@ -1,5 +1,6 @@
-//! What only the process with the management port knows. The port adds it to each request, as JSON in the parameter `tabmq_host`, so
-//! it is current, and reaches the server through any tunnel and after any restart. A call of `queues.api` has none.
+//! What only the process with the management port knows. The port adds it to each request, as JSON
+//! in the parameter `tabmq_host`, so it is current, and reaches the server through any tunnel and
+//! after any restart. A call of `queues.api` has none.
 
 use serde_json::Value as Json;
 

@@ -72,7 +72,8 @@ pub fn short<'a>(what: &str, text: &'a str) -> Result<&'a str, Error> {
     )))
 }
 
-/// The fields of an object in a request. A field that is `null` counts as missing. An error names the field.
+/// The fields of an object in a request. A field that is `null` counts as missing. An error names
+/// the field.
 #[derive(Clone, Copy)]
 pub struct Fields<'a>(pub &'a Json);
 

@@ -1,5 +1,5 @@
-//! What the query does to a response: `columns`; for lists also `sort`, `sort_reverse`, and `page` with `page_size`, `name` and
-//! `use_regex`.
+//! What the query does to a response: `columns`; for lists also `sort`, `sort_reverse`, and `page`
+//! with `page_size`, `name` and `use_regex`.
 
 use std::cmp::Ordering;
 

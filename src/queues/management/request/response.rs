@@ -62,7 +62,8 @@ pub(crate) fn not_authorised(reason: &str) -> Response {
     Response::error(401, "not_authorised", reason)
 }
 
-/// A refusal with the code and name that it has in AMQP, as RabbitMQ reports it when it uses a channel for a request.
+/// A refusal with the code and name that it has in AMQP, as RabbitMQ reports it when it uses a
+/// channel for a request.
 pub(crate) fn channel_error(error: Error) -> Response {
     let text = error.text;
     match error.kind {

@@ -75,7 +75,8 @@ pub fn put_vhost(call: &mut Call, name: &str) -> Reply {
     )?))
 }
 
-/// Returns true if the virtual host is new. Then the user who has added it gets all permissions in it.
+/// Returns true if the virtual host is new. Then the user who has added it gets all permissions in
+/// it.
 pub fn add_vhost(
     queues: &mut Queues,
     name: &str,
@@ -164,7 +165,8 @@ pub fn put_user(call: &mut Call, name: &str) -> Reply {
     Ok(Response::put(is_new))
 }
 
-/// A user without a password and its hash can't log in. Nor can one whose hash is of no use, for which the reason is returned.
+/// A user without a password and its hash can't log in. Nor can one whose hash is of no use, for
+/// which the reason is returned.
 pub fn user_of(fields: Fields, queues: &mut Queues) -> Result<(User, Option<String>), Error> {
     let tags = fields
         .tags("tags")?

@@ -169,7 +169,8 @@ pub fn parts(destination: &Destination) -> (&'static str, &str) {
     }
 }
 
-/// Tells the bindings between two ends apart: the routing key, then `~` and a hash of the arguments if there are any.
+/// Tells the bindings between two ends apart: the routing key, then `~` and a hash of the arguments
+/// if there are any.
 fn properties_key(binding: &Binding) -> String {
     let key = escaped(&binding.key).replace("%20", "+");
     if binding.arguments.0.is_empty() {

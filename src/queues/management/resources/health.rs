@@ -1,4 +1,5 @@
-//! The health checks. A server that answers has loaded its journal, so only an alarm, a port or a certificate can fail one.
+//! The health checks. A server that answers has loaded its journal, so only an alarm, a port or a
+//! certificate can fail one.
 
 use serde_json::{Value as Json, json};
 

@@ -143,7 +143,8 @@ pub fn node(call: &Call, name: &str) -> Reply<Json> {
     Ok(merged(merged(churn, call.host().node()), node))
 }
 
-/// RabbitMQ's alarm for a reason to block publishers. A journal that is unavailable counts as its disk.
+/// RabbitMQ's alarm for a reason to block publishers. A journal that is unavailable counts as its
+/// disk.
 pub fn alarm(reason: &str) -> &'static str {
     if reason == "lowMemory" {
         "memory"

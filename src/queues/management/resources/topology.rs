@@ -193,7 +193,8 @@ fn queue_json(call: &Call, vhost: &str, queue: &QueueView) -> Json {
     json
 }
 
-/// What was declared. The arguments always have the type, so that they mean the same in any virtual host.
+/// What was declared. The arguments always have the type, so that they mean the same in any virtual
+/// host.
 pub fn queue_definition(vhost: &str, queue: &QueueView) -> Json {
     let kind = json!({ "x-queue-type": queue.settings.kind.as_str() });
     json!({

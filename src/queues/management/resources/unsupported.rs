@@ -1,6 +1,7 @@
 //! What RabbitMQ has and tabmq lacks.
 //!
-//! A list of such things is empty, so that tools which list everything work. Any other request is refused with the feature's name.
+//! A list of such things is empty, so that tools which list everything work. Any other request is
+//! refused with the feature's name.
 
 use serde_json::{Value as Json, json};
 

@@ -29,7 +29,8 @@ fn a_rate_follows_the_traffic_and_needs_no_timer() {
         GET exchanges/%2F/amq.default?columns=message_stats.publish_out => 200 {{"message_stats":{{"publish_out":46}}}}"#
     ));
     assert_eq!(server.queues.deadline(), None);
-    // The first tick after a silence samples the end of the interval in which the traffic has stopped.
+    // The first tick after a silence samples the end of the interval in which the traffic has
+    // stopped.
     server.queues.tick(Instant(100_000));
     assert_eq!(
         server.get("queues/%2F/q")["message_stats"]["publish_details"],

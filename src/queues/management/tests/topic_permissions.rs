@@ -2,7 +2,8 @@
 
 use super::*;
 
-/// `team` has all rights in its own host, where an administrator's queue `fed` takes in the topic `payroll`.
+/// `team` has all rights in its own host, where an administrator's queue `fed` takes in the topic
+/// `payroll`.
 fn server() -> Server {
     let mut server = Server::new();
     server.check(
@@ -73,7 +74,8 @@ fn no_other_request_leads_to_the_topic_of_another_host() {
         PUT exchanges/team/x {"arguments":{"alternate-exchange":""}} => 201
         PUT queues/team/dying {"arguments":{"x-message-ttl":0,"x-dead-letter-exchange":"","x-dead-letter-routing-key":"payroll"}} => 201"#,
     );
-    // The second round shows that these routes do lead to a stream of that name, in the user's own host.
+    // The second round shows that these routes do lead to a stream of that name, in the user's own
+    // host.
     for _ in 0..2 {
         for (exchange, key, headers) in [
             ("amq.default", "payroll", ""),

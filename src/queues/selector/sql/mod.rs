@@ -1,7 +1,8 @@
 //! The SQL of AMQP's filter expressions, as far as RabbitMQ 4.2 has it.
 //!
-//! Its tree, its logic and its arithmetic's grammar are those of a selector. But keywords are in capitals, `NOT` binds less tightly than
-//! a comparison, strings have an order, any operand may be in a list, and there is no `BETWEEN`.
+//! Its tree, its logic and its arithmetic's grammar are those of a selector. But keywords are in
+//! capitals, `NOT` binds less tightly than a comparison, strings have an order, any operand may be
+//! in a list, and there is no `BETWEEN`.
 
 mod evaluate;
 mod parser;
@@ -40,8 +41,8 @@ impl Sql {
         crate::parser::parse(source, tokens, Some(parser::negation)).map(Self)
     }
 
-    /// True if the condition is true, not false or unknown. `field` gives a long, a double, a boolean, a `binary` or null. The work is
-    /// added to `steps`.
+    /// True if the condition is true, not false or unknown. `field` gives a long, a double, a
+    /// boolean, a `binary` or null. The work is added to `steps`.
     pub fn matches<'a>(&'a self, field: &dyn Fn(Name) -> Operand<'a>, steps: &mut u64) -> bool {
         let field = |name: &str| Name::of(name).map_or(Operand::Null, field);
         let mut evaluation = Evaluation {

@@ -64,7 +64,8 @@ impl<'a> Name<'a> {
     }
 }
 
-/// Bytes equal the string that they encode. Those that encode none get a text that begins with a noncharacter.
+/// Bytes equal the string that they encode. Those that encode none get a text that begins with a
+/// noncharacter.
 pub fn binary(bytes: &[u8]) -> Operand<'_> {
     Operand::Text(match std::str::from_utf8(bytes) {
         Ok(text) => text.into(),

@@ -1,4 +1,5 @@
-//! A frame is two big-endian lengths of 32 bits, a head of JSON, and a body. www/sdk/jobs/connection.js is the other side.
+//! A frame is two big-endian lengths of 32 bits, a head of JSON, and a body.
+//! www/sdk/jobs/connection.js is the other side.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
@@ -66,12 +67,14 @@ pub struct Request {
     pub status: Option<u16>,
     pub pause: PauseFacts,
     pub is_quiet: bool,
-    /// The client's name, the options of a new job, a failure, progress, or why there is no result. The server only keeps it.
+    /// The client's name, the options of a new job, a failure, progress, or why there is no result.
+    /// The server only keeps it.
     pub note: String,
     pub content_type: String,
     pub files: Option<String>,
     pub has_pieces: bool,
-    /// A job with this id may exist: the program has chosen it, or an earlier connection may have carried this out.
+    /// A job with this id may exist: the program has chosen it, or an earlier connection may have
+    /// carried this out.
     pub is_repeat: bool,
     /// The client wants progress, results, and a sign of each change.
     pub listens: bool,

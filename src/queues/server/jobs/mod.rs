@@ -1,7 +1,7 @@
 //! A connection of `tabmq/jobs`. No port speaks this protocol, so it has no login.
 //!
-//! It offers what AMQP lacks: to find a message by its id, to move it without sending it again, and to refuse it on a full disk.
-//! The client has the rules for attempts and backoff.
+//! It offers what AMQP lacks: to find a message by its id, to move it without sending it again, and
+//! to refuse it on a full disk. The client has the rules for attempts and backoff.
 
 mod frame;
 mod pause;
@@ -51,12 +51,14 @@ pub struct Connection {
     pub output: Vec<u8>,
     /// A request that waits for the journal to catch up. Later ones wait behind it.
     next: Option<Request>,
-    /// A request whose messages are being read, and its result so far. One at a time bounds the memory.
+    /// A request whose messages are being read, and its result so far. One at a time bounds the
+    /// memory.
     reading: Option<(Request, Result<bool, Error>)>,
     /// Replies that wait for a commit.
     writes: VecDeque<(Commit, u64, Write)>,
     removals: VecDeque<(Commit, u64, bool)>,
-    /// True from a removal that a program awaits until the caller takes it. Those of `Done` may linger, as acks do.
+    /// True from a removal that a program awaits until the caller takes it. Those of `Done` may
+    /// linger, as acks do.
     pub awaits_removal: bool,
     watch: Watch,
     told_pause: Option<JobPause>,
@@ -106,7 +108,8 @@ impl Connection {
             .is_some_and(|jobs| jobs.counts(queues).is_none());
         let mut has_worked = false;
         while let Some(request) = self.next_request() {
-            // `Unused` must not overtake the last job of a closed tab, whose files it would give up.
+            // `Unused` must not overtake the last job of a closed tab, whose files it would give
+            // up.
             let waits = matches!(request.op, Op::Add | Op::Fail | Op::Retry | Op::Unused);
             let (call, reads) = (request.call, matches!(request.op, Op::Failed | Op::List));
             if waits && is_blocked && !is_full || reads && self.output.len() > WINDOW_BYTES {
@@ -263,7 +266,8 @@ impl Connection {
             self.writes.push_back((commit, call, Write::Found));
             return Ok(());
         }
-        // A retry needs no room: the job runs from memory, and is stored as a failed one until it is done.
+        // A retry needs no room: the job runs from memory, and is stored as a failed one until it
+        // is done.
         let lacks_room = match request.op {
             Op::Add | Op::Fail => is_full,
             Op::Retry => is_full && !JobQueue::may_move(queues),
@@ -440,7 +444,8 @@ impl Connection {
         })
     }
 
-    /// On a full disk, new jobs are taken back. A job that has moved is still stored at its old place.
+    /// On a full disk, new jobs are taken back. A job that has moved is still stored at its old
+    /// place.
     fn reply(&mut self, is_full: bool, queues: &mut Queues) {
         while let Some((commit, call, write)) = self
             .writes

@@ -38,7 +38,8 @@ impl Connection {
         jobs.set_pause(queues, pause);
     }
 
-    /// Ends a pause whose time is up, and tells the client of any change. True if the queues may have new outputs.
+    /// Ends a pause whose time is up, and tells the client of any change. True if the queues may
+    /// have new outputs.
     pub(super) fn follow_pause(&mut self, now: Instant, queues: &mut Queues) -> bool {
         let Some(jobs) = &self.jobs else { return false };
         let mut pause = jobs.pause(queues);

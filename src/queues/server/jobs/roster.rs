@@ -1,4 +1,5 @@
-//! Finds the connections of jobs that have something to do, so that a turn costs nothing for the idle ones.
+//! Finds the connections of jobs that have something to do, so that a turn costs nothing for the
+//! idle ones.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_queues::{ConnectionId, JobQueue, Queues};

@@ -8,10 +8,12 @@ use super::Connection;
 use super::frame::{self, Request, Response};
 use crate::host::WINDOW_BYTES;
 
-/// A worker that has jobs is pinged, because a hidden tab's timers are slow. It loses them after `PINGS_MAX` without an answer.
+/// A worker that has jobs is pinged, because a hidden tab's timers are slow. It loses them after
+/// `PINGS_MAX` without an answer.
 const PING_EVERY: Duration = Duration::from_secs(5);
 const PINGS_MAX: u32 = 6;
-/// A worker that was silent for so long must answer a ping before it gets a job, because its tab may be paused.
+/// A worker that was silent for so long must answer a ping before it gets a job, because its tab
+/// may be paused.
 const SILENT_AFTER: Duration = Duration::from_millis(100);
 const COUNTS_EVERY: Duration = Duration::from_millis(50);
 /// A frozen tab reads nothing, so it misses the results beyond this.

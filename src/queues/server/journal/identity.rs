@@ -1,8 +1,9 @@
-//! Gets the server's producer id and epoch. All servers of a cluster share one transactional id, so each gets a higher epoch
-//! than its predecessor (KIP-98). They write no transactions.
+//! Gets the server's producer id and epoch. All servers of a cluster share one transactional id, so
+//! each gets a higher epoch than its predecessor (KIP-98). They write no transactions.
 //!
-//! The coordinator stores the transaction timeout with the epoch, so the timeout tells a standby whether the server with
-//! that epoch is in the group. A record in the journal could not: it would be trimmed.
+//! The coordinator stores the transaction timeout with the epoch, so the timeout tells a standby
+//! whether the server with that epoch is in the group. A record in the journal could not: it would
+//! be trimmed.
 
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, ProducerEpoch, ProducerId};
@@ -24,7 +25,8 @@ const TRANSACTIONAL_ID: &str = "tabmq-queues";
 const TRANSACTION: i8 = 1;
 /// A cluster that has to create its topic of transactions refuses for less than this.
 const REFUSAL_USUAL: Duration = Duration::from_secs(5);
-/// The transaction timeout of a server outside the group, which includes those of all releases without standbys.
+/// The transaction timeout of a server outside the group, which includes those of all releases
+/// without standbys.
 const OUTSIDER_TIMEOUT_MS: i32 = 1000;
 const MEMBER_TIMEOUT_MS: i32 = 999;
 
@@ -35,8 +37,9 @@ pub enum Reply {
     Epoch(Producer),
     /// To `probe`.
     Allowed,
-    /// To `describe`: true if the last server is not in the group. `None` if the coordinator does not know: no server
-    /// has started within `transactional.id.expiration.ms`, or the brokers lack the API.
+    /// To `describe`: true if the last server is not in the group. `None` if the coordinator does
+    /// not know: no server has started within `transactional.id.expiration.ms`, or the brokers lack
+    /// the API.
     IsOutsider(Option<bool>),
 }
 
@@ -53,7 +56,8 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// Asks for a new epoch. With `current`, the coordinator refuses if another server has got one since (KIP-360).
+    /// Asks for a new epoch. With `current`, the coordinator refuses if another server has got one
+    /// since (KIP-360).
     pub fn request(&mut self, now: Instant, net: &mut Net, current: Option<Producer>) {
         let (id, epoch) = current.map_or((-1, -1), |(id, epoch)| (id.0, epoch.0));
         let body = InitProducerIdRequest::default()
@@ -68,8 +72,8 @@ impl Identity {
         self.send(now, net, body.into());
     }
 
-    /// Asks whether `request` would be allowed, without an effect: it aborts the transaction of a producer that does not
-    /// exist, which needs the same permission.
+    /// Asks whether `request` would be allowed, without an effect: it aborts the transaction of a
+    /// producer that does not exist, which needs the same permission.
     pub fn probe(&mut self, now: Instant, net: &mut Net) {
         let body = EndTxnRequest::default().with_transactional_id(transactional_id());
         self.send(

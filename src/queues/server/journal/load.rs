@@ -1,9 +1,10 @@
 //! Reads the journal into new queues.
 //!
-//! A pass must not see a value and miss its tombstone, or an acknowledged message would come back. Compaction removes a
-//! tombstone `delete.retention.ms` after the value at the earliest, and each replica compacts by itself. So a pass begins
-//! anew when the leader changes. A pass that takes longer than that time counts only if the one before has seen as many
-//! records, since then none was removed.
+//! A pass must not see a value and miss its tombstone, or an acknowledged message would come back.
+//! Compaction removes a tombstone `delete.retention.ms` after the value at the earliest, and each
+//! replica compacts by itself. So a pass begins anew when the leader changes. A pass that takes
+//! longer than that time counts only if the one before has seen as many records, since then none
+//! was removed.
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, Skew, Skewed};
@@ -27,10 +28,11 @@ pub struct Load {
     options: Options,
     /// `delete.retention.ms`.
     tombstones_kept: Duration,
-    /// The offset after the last record to load. If it is not given, the leader is asked with ListOffsets, which a new
-    /// leader refuses while its high watermark lags (KIP-207).
+    /// The offset after the last record to load. If it is not given, the leader is asked with
+    /// ListOffsets, which a new leader refuses while its high watermark lags (KIP-207).
     until: Option<i64>,
-    /// True if another server may be writing. Then `until` is the high watermark of the last response.
+    /// True if another server may be writing. Then `until` is the high watermark of the last
+    /// response.
     is_following: bool,
     term: Option<Term>,
     pass: Option<Pass>,
@@ -77,8 +79,9 @@ impl Load {
         }
     }
 
-    /// A load beside a running server. That server writes live records again before it trims them, so a fixed end could
-    /// miss them. The result is only good for checks: a slow pass may miss tombstones.
+    /// A load beside a running server. That server writes live records again before it trims them,
+    /// so a fixed end could miss them. The result is only good for checks: a slow pass may miss
+    /// tombstones.
     pub fn following(options: Options, pages: Pages) -> Self {
         Self {
             is_following: true,
@@ -86,7 +89,8 @@ impl Load {
         }
     }
 
-    /// Sends the next request. At the end, returns the queues, the offset after their records, and what was skipped.
+    /// Sends the next request. At the end, returns the queues, the offset after their records, and
+    /// what was skipped.
     pub fn advance(
         &mut self,
         now: Instant,

@@ -1,14 +1,16 @@
 //! The journal: one partition, in which the latest value of each key is the state of the queues.
 //!
 //! 1. The server gets a new producer epoch (`identity`), and finds or creates the topic (`topic`).
-//! 2. It writes a fence in that epoch (`writer`). From then on the leader refuses the writes of all earlier servers.
-//! 3. It reads all records before the fence (`load`). If a full disk refuses the fence, it reads all that are committed,
-//!    and keeps trying to write the fence.
-//! 4. It appends the records of the queues (`writer`), reads old ones again (`paging`), deletes those that are no longer
-//!    needed (`trim`), and watches for a successor (`tail`). On a full disk, tombstones go first (`removals`).
+//! 2. It writes a fence in that epoch (`writer`). From then on the leader refuses the writes of all
+//!    earlier servers.
+//! 3. It reads all records before the fence (`load`). If a full disk refuses the fence, it reads
+//!    all that are committed, and keeps trying to write the fence.
+//! 4. It appends the records of the queues (`writer`), reads old ones again (`paging`), deletes
+//!    those that are no longer needed (`trim`), and watches for a successor (`tail`). On a full
+//!    disk, tombstones go first (`removals`).
 //!
-//! If other processes share the journal, the start is first tried without the fence (`preflight`), and a standby asks about
-//! the last server (`predecessor`).
+//! If other processes share the journal, the start is first tried without the fence (`preflight`),
+//! and a standby asks about the last server (`predecessor`).
 //!
 //! Damaged records, and those of other programs, are skipped and reported (`damage`).
 
@@ -176,7 +178,8 @@ impl Journal {
     /// Goes on with steps 1 to 3. Returns the queues when they are loaded.
     pub fn load(&mut self, now: Instant, net: &mut Net) -> Result<Option<Queues>, End> {
         self.topic.watch(now, net)?;
-        // The coordinator's topic waits until enough brokers have registered. So the journal's replicas are counted later.
+        // The coordinator's topic waits until enough brokers have registered. So the journal's
+        // replicas are counted later.
         let Some(writer) = &mut self.writer else {
             self.identity.request(now, net, None);
             return Ok(None);
@@ -210,7 +213,8 @@ impl Journal {
         let (paging, removals, mut trim) =
             (Paging::new(pages), Removals::default(), Trim::default());
         trim.schedule(now);
-        // Until the fence is committed the predecessor may write, whatever the brokers answer meanwhile.
+        // Until the fence is committed the predecessor may write, whatever the brokers answer
+        // meanwhile.
         let stall = (!*has_fenced).then_some(Stall::DiskFull);
         self.phase = Phase::Open(Box::new(Open {
             partition,
@@ -329,7 +333,8 @@ impl Journal {
         self.identity.is_in_group = is_in_group;
     }
 
-    /// True if a Fetch that was sent at `time` or later has found no successor. Otherwise that is checked.
+    /// True if a Fetch that was sent at `time` or later has found no successor. Otherwise that is
+    /// checked.
     pub fn was_own_at(&mut self, time: Instant) -> bool {
         match &mut self.phase {
             Phase::Open(open) => open.tail.was_own_at(time),
@@ -371,8 +376,8 @@ impl Journal {
     }
 }
 
-/// True if only trimming may let writes through again. Followers whose disks are full leave the ISR, and then the leader
-/// refuses for too few replicas.
+/// True if only trimming may let writes through again. Followers whose disks are full leave the
+/// ISR, and then the leader refuses for too few replicas.
 fn lacks_space(writer: &Writer, now: Instant) -> bool {
     match writer.refusal(now) {
         Some((ErrorCode::KafkaStorageError, time)) => time >= DISK_FULL_AFTER,

@@ -1,4 +1,5 @@
-//! Asks which kind of server has had the journal last. The group can't say whether a server outside it is alive.
+//! Asks which kind of server has had the journal last. The group can't say whether a server outside
+//! it is alive.
 
 use tabmq_base::time::{Instant, earliest};
 use tabmq_client::LATEST;

@@ -1,7 +1,8 @@
 //! Tries a start without the fence, so that a server that can't start leaves the running one alone.
 //!
-//! It checks the permissions and the topic, reads the journal into queues of its own, and imports the definitions into
-//! these. Then it drops them: the running server goes on writing, so the real load comes after the fence.
+//! It checks the permissions and the topic, reads the journal into queues of its own, and imports
+//! the definitions into these. Then it drops them: the running server goes on writing, so the real
+//! load comes after the fence.
 
 use tabmq_base::time::{Instant, earliest};
 use tabmq_base::types::ProducerId;
@@ -27,8 +28,8 @@ const DESCRIBE: i32 = 1 << 8;
 
 #[derive(Debug, Clone)]
 enum Step {
-    /// First, because the coordinator's topic waits until enough brokers have registered, and the journal's replicas
-    /// are counted after that.
+    /// First, because the coordinator's topic waits until enough brokers have registered, and the
+    /// journal's replicas are counted after that.
     TransactionalId,
     Permissions,
     /// Definitions may bind a topic of the cluster.

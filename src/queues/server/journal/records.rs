@@ -5,7 +5,8 @@
 //! value of a fence   u8 version (0), i64 producer id, i16 producer epoch; big-endian
 //! ```
 //!
-//! A migration writes a fence without a producer, and a `Marker` that it deletes when the journal is whole.
+//! A migration writes a fence without a producer, and a `Marker` that it deletes when the journal
+//! is whole.
 
 use std::ops::Range;
 
@@ -44,7 +45,8 @@ pub enum Page {
         records: Vec<(i64, Record)>,
         /// The offsets of the records of other programs.
         foreign: Vec<Range<i64>>,
-        /// True if a batch is from an idempotent producer. Tombstones that were written ahead are not.
+        /// True if a batch is from an idempotent producer. Tombstones that were written ahead are
+        /// not.
         has_ordered: bool,
         /// The keys of the tombstones that were written ahead.
         removals: Vec<Bytes>,
@@ -73,7 +75,8 @@ pub struct Pages {
     search: Option<Search>,
 }
 
-/// A search for the first readable offset, when the broker does not tell it: in doubling steps, and then by bisection.
+/// A search for the first readable offset, when the broker does not tell it: in doubling steps, and
+/// then by bisection.
 #[derive(Debug, Clone, Copy)]
 struct Search {
     from: i64,

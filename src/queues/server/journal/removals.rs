@@ -1,8 +1,10 @@
-//! Writes tombstones ahead of the batches that a full disk refuses. tabmq's brokers take them, and compact the journal to make room.
+//! Writes tombstones ahead of the batches that a full disk refuses. tabmq's brokers take them, and
+//! compact the journal to make room.
 //!
-//! The refused batches hold the next sequence numbers, so these batches have no producer, and no broker fences them. That costs
-//! nothing that a trim would not: their messages were acknowledged or dropped. A batch counts as stored once `tail` has shown that
-//! it lies before the fence of any successor.
+//! The refused batches hold the next sequence numbers, so these batches have no producer, and no
+//! broker fences them. That costs nothing that a trim would not: their messages were acknowledged
+//! or dropped. A batch counts as stored once `tail` has shown that it lies before the fence of any
+//! successor.
 
 use tabmq_base::time::{Duration, Instant, Skewed, earliest};
 use tabmq_client::net::{Net, Tag};
@@ -14,7 +16,8 @@ use super::trim::CHECK_AGE_MAX;
 use crate::partition::{Partition, produced};
 use crate::retry::{Answer, Retry};
 
-/// A batch with fewer tombstones is followed by a pause. The header of a batch is as large as a small message.
+/// A batch with fewer tombstones is followed by a pause. The header of a batch is as large as a
+/// small message.
 const FEW: usize = 16;
 const PAUSE: Duration = Duration::from_millis(10);
 

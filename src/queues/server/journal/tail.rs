@@ -1,9 +1,10 @@
 //! Makes sure that the journal ends with this server's records.
 //!
-//! A broker refuses the writes of a fenced server, but only while it remembers the successor, and an idle server would
-//! never learn of it. So a server reads what follows its last record: when it is idle, when a batch of its own does not
-//! follow the last one, and before it writes or trims after a silence. It ends if it finds another server's fence.
-//! Tombstones that a replaced server has written ahead are not fenced, so it applies them.
+//! A broker refuses the writes of a fenced server, but only while it remembers the successor, and
+//! an idle server would never learn of it. So a server reads what follows its last record: when it
+//! is idle, when a batch of its own does not follow the last one, and before it writes or trims
+//! after a silence. It ends if it finds another server's fence. Tombstones that a replaced server
+//! has written ahead are not fenced, so it applies them.
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, earliest};
@@ -25,7 +26,8 @@ const FETCH_BYTES: i32 = 1 << 20;
 pub struct Tail {
     /// The value of this server's fence.
     fence: Bytes,
-    /// False until that fence is committed. Until then the predecessor can write, which outdates what was loaded.
+    /// False until that fence is committed. Until then the predecessor can write, which outdates
+    /// what was loaded.
     has_fenced: bool,
     /// The offset after this server's last commit, or after what it has loaded.
     end: i64,
@@ -94,7 +96,8 @@ impl Tail {
         was_checked
     }
 
-    /// True if a Fetch that was sent at `time` or later has found no successor. Otherwise that is checked.
+    /// True if a Fetch that was sent at `time` or later has found no successor. Otherwise that is
+    /// checked.
     pub fn was_own_at(&mut self, time: Instant) -> bool {
         let was_own = self.proven_at >= Some(time);
         self.is_wanted |= !was_own;
@@ -154,7 +157,8 @@ impl Tail {
                 self.checked_to = self.checked_to.max(offsets.end);
                 if offsets.end >= high_watermark {
                     self.proven_at = Some(asked_at);
-                    // On a slow link the time of the response counts, but not across a pause of this process.
+                    // On a slow link the time of the response counts, but not across a pause of
+                    // this process.
                     self.checked_at = self
                         .checked_at
                         .max(Some(now.min(asked_at + 2 * CHECK_INTERVAL)));

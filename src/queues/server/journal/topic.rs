@@ -16,7 +16,8 @@ use crate::partition::{Failure, Partition, REQUEST_TIMEOUT};
 use crate::retry::{Answer, Retry};
 use crate::warnings::Warnings;
 
-/// A broker that lags behind may not know the topic. If none has known it for this long, it is deleted.
+/// A broker that lags behind may not know the topic. If none has known it for this long, it is
+/// deleted.
 const UNKNOWN_MAX: Duration = Duration::from_secs(2);
 /// DescribeConfigs' `resource_type` for a topic.
 const TOPIC: i8 = 2;
@@ -31,8 +32,8 @@ pub struct Topic {
     tombstones_kept: Option<Duration>,
     /// Since when the metadata lacks the topic.
     unknown_since: Option<Instant>,
-    /// True from a creation until the topic is looked up. The client's own requests for metadata still back off then,
-    /// because the topic was missing.
+    /// True from a creation until the topic is looked up. The client's own requests for metadata
+    /// still back off then, because the topic was missing.
     is_created: bool,
     metadata_version: u64,
     /// The request that creates or describes the topic.
@@ -81,7 +82,8 @@ impl Topic {
         Ok(())
     }
 
-    /// The partition, and how long compaction keeps its tombstones. Until both are known, sends what is due.
+    /// The partition, and how long compaction keeps its tombstones. Until both are known, sends
+    /// what is due.
     pub fn open(&mut self, now: Instant, net: &mut Net) -> Option<(Partition, Duration)> {
         if let (Some(topic_id), Some(kept)) = (self.id, self.tombstones_kept) {
             return Some((
@@ -163,7 +165,8 @@ impl Topic {
         End::unless_retriable(&failure, action)
     }
 
-    /// Somebody else may have created the topic, and a policy may have left it with the cluster's defaults.
+    /// Somebody else may have created the topic, and a policy may have left it with the cluster's
+    /// defaults.
     fn check(&mut self, net: &Net, configs: &[(String, String)]) -> Result<(), End> {
         let config = |name: &str| {
             configs

@@ -16,8 +16,8 @@ use crate::warnings::Warnings;
 const INTERVAL: Duration = Duration::from_secs(1);
 /// The same after a refusal, which the broker may log.
 const REFUSED_INTERVAL: Duration = Duration::from_secs(60);
-/// DeleteRecords has no topic id, and would hit a new topic with the same name. So it follows a request that has one
-/// within this time.
+/// DeleteRecords has no topic id, and would hit a new topic with the same name. So it follows a
+/// request that has one within this time.
 pub const CHECK_AGE_MAX: Duration = Duration::from_millis(1500);
 
 /// See the file's head.

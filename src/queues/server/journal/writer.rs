@@ -1,9 +1,10 @@
 //! Appends batches to the journal, in order, and repeats each until it is committed.
 //!
-//! Up to five batches are in flight, as many as a broker recognizes as duplicates. After a failure all are sent again, the
-//! oldest alone at first. If a broker no longer accepts the sequence numbers, all are written again in a new epoch. They may
-//! then be in the log twice, which leaves the latest value of each key as it is. If a broker refuses their timestamps,
-//! the clock may have been set back, so they get the current date.
+//! Up to five batches are in flight, as many as a broker recognizes as duplicates. After a failure
+//! all are sent again, the oldest alone at first. If a broker no longer accepts the sequence
+//! numbers, all are written again in a new epoch. They may then be in the log twice, which leaves
+//! the latest value of each key as it is. If a broker refuses their timestamps, the clock may have
+//! been set back, so they get the current date.
 
 use std::collections::VecDeque;
 
@@ -23,17 +24,19 @@ use crate::partition::{Failure, Partition, Term, produced};
 use crate::retry::Answer;
 
 const IN_FLIGHT_MAX: usize = 5;
-/// With this many bytes in flight, the next batch waits. A follower whose disk is full must fit them into its reserve.
+/// With this many bytes in flight, the next batch waits. A follower whose disk is full must fit
+/// them into its reserve.
 const IN_FLIGHT_BYTES: usize = 512 << 10;
-/// A broker that has forgotten a producer accepts any sequence number, so a batch could overtake one that has failed.
-/// After this long without a commit, a batch is sent alone.
+/// A broker that has forgotten a producer accepts any sequence number, so a batch could overtake
+/// one that has failed. After this long without a commit, a batch is sent alone.
 const PIPELINE_IDLE_MAX: Duration = Duration::from_secs(1);
-/// How long tombstones wait for other records. An ack then shares its write with the next publish, and does not delay it.
-/// They leave at once if a client waits for them.
+/// How long tombstones wait for other records. An ack then shares its write with the next publish,
+/// and does not delay it. They leave at once if a client waits for them.
 const TOMBSTONE_LINGER: Duration = Duration::from_millis(10);
 /// A batch of this many bytes takes no more records, and does not wait.
 const FULL_BYTES: usize = 64 * 1024;
-/// While a batch waits for its response, the metadata is refreshed this often: the leader may be gone without a word.
+/// While a batch waits for its response, the metadata is refreshed this often: the leader may be
+/// gone without a word.
 const LEADER_CHECK: Duration = Duration::from_millis(500);
 /// If a batch is refused with so many new dates, the clocks of the server and the broker disagree.
 const REDATINGS_MAX: u8 = 5;
@@ -79,7 +82,8 @@ pub struct Writer {
     needs_epoch: bool,
     /// Since when the oldest batch waits for its commit.
     waiting_since: Instant,
-    /// The last error that a broker has given for the oldest batch, and since when it gives that one.
+    /// The last error that a broker has given for the oldest batch, and since when it gives that
+    /// one.
     refusal: Option<(ErrorCode, Instant)>,
     /// How often the oldest batch has got a new date.
     redatings: u8,
@@ -124,7 +128,8 @@ impl Writer {
         self.is_hurried = true;
     }
 
-    /// Takes the records of the queues while there is room. The rest stay there, and grow into larger batches.
+    /// Takes the records of the queues while there is room. The rest stay there, and grow into
+    /// larger batches.
     pub fn fill(&mut self, now: Instant, queues: &mut Queues) {
         while self.batches.len() < self.window(now)
             && self

@@ -1,12 +1,13 @@
-//! A member of the servers' group, with the classic group protocol. It has connections of its own, so that neither a
-//! rebalance nor a slow write delays the other.
+//! A member of the servers' group, with the classic group protocol. It has connections of its own,
+//! so that neither a rebalance nor a slow write delays the other.
 //!
 //! ```text
 //! Out ─► Unjoined ─► Joining ─► Syncing ─► Stable      any ─► Leaving ─► Out
 //!            ▲──────────┴──────────┴─────────┘         a rebalance, an error, or a new status
 //! ```
 //!
-//! It also sends heartbeats while it joins. Their errors show that the coordinator works, and whether it knows the member.
+//! It also sends heartbeats while it joins. Their errors show that the coordinator works, and
+//! whether it knows the member.
 
 use std::convert::Infallible;
 
@@ -34,8 +35,8 @@ pub const GROUP: &str = "tabmq-queues";
 const PROTOCOL: &str = "standby";
 /// A standby learns with its next heartbeat that the active server has left.
 const HEARTBEAT_INTERVAL_MAX: Duration = Duration::from_millis(500);
-/// What is tried if the brokers refuse a session timeout, in seconds. Their bounds are only in the brokers' configs,
-/// which need another permission.
+/// What is tried if the brokers refuse a session timeout, in seconds. Their bounds are only in the
+/// brokers' configs, which need another permission.
 const SESSION_TIMEOUTS: [u64; 13] = [1, 3, 6, 10, 15, 20, 30, 45, 60, 120, 300, 600, 1800];
 /// The pause after a refusal that only an administrator can end.
 const REFUSED_PAUSE: Duration = Duration::from_secs(5);
@@ -173,7 +174,8 @@ impl Member {
         self.heartbeat_at = now;
     }
 
-    /// Since when the coordinator has answered without a break in which it could have removed a working member.
+    /// Since when the coordinator has answered without a break in which it could have removed a
+    /// working member.
     pub fn in_contact_since(&self, now: Instant) -> Option<Instant> {
         let (since, last) = self.contact?;
         (now.since(last) <= self.session_timeout / 2).then_some(since)

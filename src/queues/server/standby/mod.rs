@@ -1,5 +1,6 @@
-//! Decides when a server may take a journal that other processes share. Kafka's group membership says who should have it,
-//! and the fence makes sure that only one has it. So an active server never gives way because of the group.
+//! Decides when a server may take a journal that other processes share. Kafka's group membership
+//! says who should have it, and the fence makes sure that only one has it. So an active server
+//! never gives way because of the group.
 //!
 //! ```text
 //! Checking ─► Waiting (only a standby) ─► Asking ─► Claiming (no standby) ─► Active
@@ -7,12 +8,15 @@
 //! ```
 //!
 //! - Checking: all that could fail after the fence is tried first (`Preflight`).
-//! - Waiting: a standby is a member of the group (`member`), until no member is active and it is next (`roles`).
+//! - Waiting: a standby is a member of the group (`member`), until no member is active and it is
+//!   next (`roles`).
 //! - Asking: the host opens its ports, or declines.
-//! - Claiming: the server joins as an active member, so that no standby follows the one that it is about to fence.
+//! - Claiming: the server joins as an active member, so that no standby follows the one that it is
+//!   about to fence.
 //!
-//! After an outage the coordinator may have removed all members, and a standby may be the first to return. So it takes
-//! over at once only if it has seen the active server since its last break, and otherwise after a session timeout.
+//! After an outage the coordinator may have removed all members, and a standby may be the first to
+//! return. So it takes over at once only if it has seen the active server since its last break, and
+//! otherwise after a session timeout.
 
 mod member;
 mod roles;
@@ -33,7 +37,8 @@ use crate::retry::Answer;
 use member::{GROUP, Member};
 use roles::Role;
 
-/// The longest wait for the group before a server starts without it, or a standby says what it waits for.
+/// The longest wait for the group before a server starts without it, or a standby says what it
+/// waits for.
 const GROUP_WAIT: Duration = Duration::from_secs(5);
 /// The pause before a standby that has declined asks its host again.
 const DECLINE_PAUSE: Duration = Duration::from_secs(1);
@@ -70,7 +75,8 @@ pub struct Succession {
     stage: Stage,
     /// When it began to join.
     began_at: Instant,
-    /// The last generation with another active member, and the start of the contact in which that rebalance ended.
+    /// The last generation with another active member, and the start of the contact in which that
+    /// rebalance ended.
     saw_active: Option<(i32, Option<Instant>)>,
     /// Since when requests to the coordinator fail.
     failing_since: Option<Instant>,
@@ -118,7 +124,8 @@ impl Succession {
         }
     }
 
-    /// True once the journal may be fenced. Until then `answered` takes the responses on the journal's connections.
+    /// True once the journal may be fenced. Until then `answered` takes the responses on the
+    /// journal's connections.
     pub fn is_active(&self) -> bool {
         matches!(self.stage, Stage::Active)
     }
@@ -175,7 +182,8 @@ impl Succession {
         }
     }
 
-    /// The host of a standby can't take clients now. Another standby becomes next, or this one asks again.
+    /// The host of a standby can't take clients now. Another standby becomes next, or this one asks
+    /// again.
     pub fn decline(&mut self, now: Instant, reason: String) {
         if self.is_asking() && self.is_standby {
             self.member.status.is_active = false;
@@ -408,7 +416,8 @@ impl Succession {
                 CUT_OFF.to_owned()
             }
             Some((generation, Role::Follower(label))) => {
-                // A generation that has outlasted a break proves nothing: the active member's session may be about to end.
+                // A generation that has outlasted a break proves nothing: the active member's
+                // session may be about to end.
                 self.saw_active.take_if(|(seen, _)| *seen != generation);
                 self.saw_active
                     .get_or_insert((generation, self.member.in_contact_since(now)));

@@ -1,4 +1,5 @@
-//! What the members of the group tell each other. Numbers are big-endian. A later version may only add flags.
+//! What the members of the group tell each other. Numbers are big-endian. A later version may only
+//! add flags.
 //!
 //! ```text
 //! a member's metadata   u8 version (0), u8 flags (1: active), u32 declines, u32 ms in contact, UTF-8 label
@@ -79,7 +80,8 @@ fn label(bytes: &[u8]) -> String {
     String::from_utf8_lossy(&bytes[..bytes.len().min(LABEL_BYTES_MAX)]).into_owned()
 }
 
-/// The assignment of each member, from the metadata of all. An active member is never asked to give way.
+/// The assignment of each member, from the metadata of all. An active member is never asked to give
+/// way.
 pub fn assign(members: &[&[u8]]) -> Vec<Bytes> {
     let statuses = members
         .iter()

@@ -1,4 +1,5 @@
-//! Tells the queues which topics exist, and how many records each has: every few seconds, and on request.
+//! Tells the queues which topics exist, and how many records each has: every few seconds, and on
+//! request.
 
 use std::collections::VecDeque;
 

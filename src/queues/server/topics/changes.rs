@@ -1,4 +1,5 @@
-//! Creates and deletes the topics of streams, and appends to them. The changes of one topic take effect in order.
+//! Creates and deletes the topics of streams, and appends to them. The changes of one topic take
+//! effect in order.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -40,7 +41,8 @@ pub enum Change {
 /// The changes of one topic, each with its id for `Queues::topic_done`.
 #[derive(Debug, Clone, Default)]
 struct Topic {
-    /// Those that the producer does not have. The first is a creation or a deletion, unless the topic is new.
+    /// Those that the producer does not have. The first is a creation or a deletion, unless the
+    /// topic is new.
     waiting: VecDeque<(u64, Change)>,
     /// The number of appends that the producer has.
     appending: usize,
@@ -48,8 +50,9 @@ struct Topic {
     retry: Retry,
     /// When that change fails; `None` until it has begun.
     until: Option<Instant>,
-    /// True from its creation until its first append has ended. That one gets its own batch, as in an idle stream of RabbitMQ.
-    /// Otherwise all that come while the producer connects would share one, and the offset `last` would be the first.
+    /// True from its creation until its first append has ended. That one gets its own batch, as in
+    /// an idle stream of RabbitMQ. Otherwise all that come while the producer connects would share
+    /// one, and the offset `last` would be the first.
     is_new: bool,
 }
 

@@ -9,7 +9,8 @@
 //! | properties | the headers `amqp.content-type`, `amqp.priority` and so on, as text |
 //! | the headers' types | the last header, `amqp.types`: AMQP's letter for each. Left out if all are plain text |
 //!
-//! A record without `amqp.exchange` is a Kafka client's. Its message is persistent, and has the record's timestamp.
+//! A record without `amqp.exchange` is a Kafka client's. Its message is persistent, and has the
+//! record's timestamp.
 
 use std::str::FromStr;
 

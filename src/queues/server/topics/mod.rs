@@ -1,5 +1,5 @@
-//! Serves the queues' `TopicRequest`s: streams, and queues that take their work from a topic. It has connections of its own,
-//! so that no topic delays the journal.
+//! Serves the queues' `TopicRequest`s: streams, and queues that take their work from a topic. It
+//! has connections of its own, so that no topic delays the journal.
 
 mod catalog;
 mod changes;

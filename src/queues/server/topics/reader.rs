@@ -17,8 +17,8 @@ use crate::partition::Fetched;
 
 /// The pause before a batch that can't be decoded is fetched again.
 const UNREADABLE_PAUSE: Duration = Duration::from_secs(1);
-/// A leader that is cut off and was replaced has a shorter log. Only a log that ends before a cursor for this long is a new one,
-/// which is read from its start.
+/// A leader that is cut off and was replaced has a shorter log. Only a log that ends before a
+/// cursor for this long is a new one, which is read from its start.
 const SHORT_LOG_WAIT: Duration = Duration::from_secs(30);
 
 /// Where a reader is in a partition.
@@ -60,7 +60,8 @@ pub struct Cursor {
     given_to: i64,
     /// The offset that is not in the leader's log, and since when.
     out_of_range: Option<(i64, Instant)>,
-    /// Fetched batches with their base offsets. Each is decoded when it is needed, since it may grow to 64 MiB.
+    /// Fetched batches with their base offsets. Each is decoded when it is needed, since it may
+    /// grow to 64 MiB.
     batches: VecDeque<(i64, Bytes)>,
 }
 
@@ -111,7 +112,8 @@ impl Cursor {
             StreamOffset::Time(_) if found < 0 => (Position::Sought(StreamOffset::Next), 0),
             // The whole last batch.
             StreamOffset::Last => (Position::At((found - 1).max(0)), 0),
-            // An offset beyond the end can't be fetched yet, so the records before it are read and skipped.
+            // An offset beyond the end can't be fetched yet, so the records before it are read and
+            // skipped.
             StreamOffset::Offset(offset) => (Position::At(offset.min(found).max(0)), offset),
             _ => (Position::At(found), found),
         };
@@ -170,7 +172,8 @@ struct NextOffset {
 }
 
 impl Reader {
-    /// A reader of all partitions. It begins at `from` in those for which the queues have no position.
+    /// A reader of all partitions. It begins at `from` in those for which the queues have no
+    /// position.
     pub fn new(topic: TopicName, from: StreamOffset, opens_until: Instant) -> Self {
         let (cursors, ready, decoded) = Default::default();
         Self {
@@ -187,7 +190,8 @@ impl Reader {
         }
     }
 
-    /// Follows the topic's metadata. A partition or a topic that appears later is read from its start.
+    /// Follows the topic's metadata. A partition or a topic that appears later is read from its
+    /// start.
     pub fn follow(&mut self, meta: &TopicMeta, id: ReaderId, queues: &mut Queues) {
         if meta.error.is_none() && self.deleted_id != Some(meta.id) {
             if self.topic_id != Some(meta.id) {
@@ -264,7 +268,8 @@ impl Reader {
         }
     }
 
-    /// The queues take this many more records. With 0, they ask to hear when they have all that is there now.
+    /// The queues take this many more records. With 0, they ask to hear when they have all that is
+    /// there now.
     pub fn add_credit(&mut self, records: u32) {
         self.credit += u64::from(records);
         if records == 0 {

@@ -1,8 +1,9 @@
 //! The requests of all readers. They read committed records only.
 //!
-//! Each leader has at most two Fetches in flight, on two connections: one that waits for new records, for the cursors at the
-//! end of their logs, and one that does not wait, for the others. A Fetch names a partition once, so the cursors at the same
-//! offset share it, and the others take turns.
+//! Each leader has at most two Fetches in flight, on two connections: one that waits for new
+//! records, for the cursors at the end of their logs, and one that does not wait, for the others. A
+//! Fetch names a partition once, so the cursors at the same offset share it, and the others take
+//! turns.
 
 use serde::Deserialize;
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -19,7 +20,8 @@ use crate::partition::{Failure, Fetched, Partition, REQUEST_TIMEOUT, TOPIC_ID_VE
 use crate::retry::Answer;
 use crate::warnings::Warnings;
 
-/// How long a leader holds a Fetch without records. A cursor that reaches the end joins the next one.
+/// How long a leader holds a Fetch without records. A cursor that reaches the end joins the next
+/// one.
 const FETCH_WAIT: Duration = Duration::from_millis(250);
 const PARTITION_BYTES: i32 = 512 << 10;
 const FETCH_BYTES: i32 = 4 << 20;
@@ -208,7 +210,8 @@ impl Readers {
         meta.is_some_and(|meta| meta.error.is_none())
     }
 
-    /// Looks up a reader's starts, and adds its other free cursors to `plans`. False if one must wait for its turn.
+    /// Looks up a reader's starts, and adds its other free cursors to `plans`. False if one must
+    /// wait for its turn.
     fn plan(
         &mut self,
         now: Instant,
@@ -375,7 +378,8 @@ impl Readers {
         }
     }
 
-    /// Ends a request for the cursors that are still its own. Without a failure, calls `succeeded` for each.
+    /// Ends a request for the cursors that are still its own. Without a failure, calls `succeeded`
+    /// for each.
     fn each_cursor(
         &mut self,
         now: Instant,

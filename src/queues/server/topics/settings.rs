@@ -2,13 +2,15 @@
 
 use tabmq_files::journal::{Configs, Setting};
 
-/// The values to try if the wanted one is refused: the limits of Confluent Cloud, and Kafka's default.
+/// The values to try if the wanted one is refused: the limits of Confluent Cloud, and Kafka's
+/// default.
 const OTHERS: [(&str, &[&str]); 2] = [
     ("max.message.bytes", &["8388608", "2097164", "1048588"]),
     ("segment.bytes", &["52428800"]),
 ];
 
-/// The retention is essential, because the cluster's default would delete other messages than the stream's arguments say.
+/// The retention is essential, because the cluster's default would delete other messages than the
+/// stream's arguments say.
 pub fn stream_settings(configs: Vec<(&str, String)>) -> Vec<Setting> {
     let configs = configs
         .into_iter()

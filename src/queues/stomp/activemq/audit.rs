@@ -1,4 +1,5 @@
-//! Warns of the headers and destinations that are accepted, but do not do what their sender expects.
+//! Warns of the headers and destinations that are accepted, but do not do what their sender
+//! expects.
 
 use tabmq_queues::Queues;
 use tabmq_queues::audit::Place;
@@ -64,7 +65,8 @@ fn audit_destination(text: &str, place: Place, queues: &mut Queues) {
         }
     }
     for (name, value) in options::options(text, Destinations::has_prefix) {
-        // A program often has one name for its producers and its consumers, so `consumer.` on a SEND is no mistake.
+        // A program often has one name for its producers and its consumers, so `consumer.` on a
+        // SEND is no mistake.
         let is_ignored = match options::header_of(name) {
             Some("activemq.exclusive" | "activemq.noLocal") => !is_boolean(&value),
             Some(_) => false,

@@ -1,4 +1,5 @@
-//! The names of destinations: `/queue/orders`, `/topic/prices`, and for temporary ones a name that only this connection knows.
+//! The names of destinations: `/queue/orders`, `/topic/prices`, and for temporary ones a name that
+//! only this connection knows.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_jms::limits::{NAME_BYTES_MAX, PARTS_MAX};
@@ -34,7 +35,8 @@ impl Destinations {
             .any(|prefix| text.trim_ascii().starts_with(prefix))
     }
 
-    /// The parts of a destination, without their options. A name without a prefix is a queue's. The first use makes a temporary destination.
+    /// The parts of a destination, without their options. A name without a prefix is a queue's. The
+    /// first use makes a temporary destination.
     pub fn parse(
         &mut self,
         text: &str,

@@ -10,7 +10,8 @@ use tabmq_queues::jms::fields;
 use super::destinations::Destinations;
 use crate::frame::{Frame, Writer};
 
-/// The headers that the server writes. A property of such a name would hide them, or be mistaken for them.
+/// The headers that the server writes. A property of such a name would hide them, or be mistaken
+/// for them.
 const OWN: [&str; 15] = [
     "ack",
     "browser",

@@ -1,4 +1,5 @@
-//! Destination options, which follow a name as a URL's query does: `/queue/orders?consumer.prefetchSize=1`.
+//! Destination options, which follow a name as a URL's query does:
+//! `/queue/orders?consumer.prefetchSize=1`.
 
 use bytes::Bytes;
 use tabmq_jms::Error;
@@ -14,8 +15,8 @@ const HEADERS: [(&str, &str); 5] = [
     ("consumer.selector", "selector"),
 ];
 
-/// The parts of a composite destination, each as its name and its query. A query may contain commas, as a selector does, so only
-/// a comma before a prefix such as `/queue/` ends it.
+/// The parts of a composite destination, each as its name and its query. A query may contain
+/// commas, as a selector does, so only a comma before a prefix such as `/queue/` ends it.
 pub(super) fn parts(
     text: &str,
     has_prefix: fn(&str) -> bool,
@@ -65,7 +66,8 @@ pub(super) fn header_of(option: &str) -> Option<&'static str> {
         .map(|(_, header)| *header)
 }
 
-/// A SUBSCRIBE frame with its destination's options as further headers. A header that it has already takes precedence.
+/// A SUBSCRIBE frame with its destination's options as further headers. A header that it has
+/// already takes precedence.
 pub(super) fn with_headers(frame: &Frame, has_prefix: fn(&str) -> bool) -> Result<Frame, Error> {
     let mut frame = frame.clone();
     for (name, value) in options(&frame.text("destination").unwrap_or_default(), has_prefix) {

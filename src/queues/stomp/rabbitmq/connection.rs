@@ -39,7 +39,8 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// `name`: `127.0.0.1:50000 -> 127.0.0.1:61613`. `is_in_process`: the host reports the client's end, so there are no heartbeats.
+    /// `name`: `127.0.0.1:50000 -> 127.0.0.1:61613`. `is_in_process`: the host reports the client's
+    /// end, so there are no heartbeats.
     pub fn new(now: Instant, id: ConnectionId, name: String, is_in_process: bool) -> Self {
         Self {
             id,
@@ -52,7 +53,8 @@ impl Connection {
         }
     }
 
-    /// Lets these users log in too, and not guest with the password guest. Call it before `receive`.
+    /// Lets these users log in too, and not guest with the password guest. Call it before
+    /// `receive`.
     pub fn set_port_users(&mut self, users: PortUsers) {
         if let State::Connecting(login) = &mut self.state {
             login.port_users = Some(users);
@@ -139,7 +141,8 @@ impl Connection {
         }
     }
 
-    /// The socket is closed. What the client has sent still takes effect, also while blocked, since it need not wait for answers.
+    /// The socket is closed. What the client has sent still takes effect, also while blocked, since
+    /// it need not wait for answers.
     pub fn end(&mut self, queues: &mut Queues) {
         while let Ok(Some(frame)) = self.next_frame() {
             self.handle(frame, queues);
@@ -170,12 +173,14 @@ impl Connection {
         self.link.take_output(self.flow.now)
     }
 
-    /// The number of received bytes that were used since the last call. Those of an incomplete frame count, which has its own limit.
+    /// The number of received bytes that were used since the last call. Those of an incomplete
+    /// frame count, which has its own limit.
     pub fn take_read(&mut self) -> usize {
         self.flow.take_read()
     }
 
-    /// True if the socket is to be closed after `take_bytes`. The server then calls `Queues::disconnect`.
+    /// True if the socket is to be closed after `take_bytes`. The server then calls
+    /// `Queues::disconnect`.
     pub fn is_closed(&self) -> bool {
         self.link.is_closed()
     }

@@ -129,8 +129,8 @@ pub fn is_durable(frame: &Frame) -> bool {
 
 /// The name of a subscription's queue. `None` if it is to be generated.
 ///
-/// A durable subscription's name is stored, and equals RabbitMQ's, so that exported definitions fit: the MD5 of the tuple of the
-/// routing key and the id, in Erlang's external term format.
+/// A durable subscription's name is stored, and equals RabbitMQ's, so that exported definitions
+/// fit: the MD5 of the tuple of the routing key and the id, in Erlang's external term format.
 pub fn subscription_queue(frame: &Frame, key: &str) -> Option<String> {
     frame.text("x-queue-name").or_else(|| {
         let id = frame.header("id").filter(|_| is_durable(frame))?;

@@ -1,4 +1,5 @@
-//! How RabbitMQ reads and writes headers. It uses the escapes of STOMP 1.2 in every version, and in CONNECT too.
+//! How RabbitMQ reads and writes headers. It uses the escapes of STOMP 1.2 in every version, and in
+//! CONNECT too.
 
 use std::str::FromStr;
 
@@ -6,7 +7,8 @@ use bytes::Bytes;
 
 use crate::frame::{Frame, Version, Writer};
 
-/// Reads a frame that `Splitter` has measured. `version` decides only whether spaces before a value are dropped.
+/// Reads a frame that `Splitter` has measured. `version` decides only whether spaces before a value
+/// are dropped.
 pub fn read(whole: Bytes, head_bytes: usize, version: Version) -> Result<Frame, &'static str> {
     check(&whole[..head_bytes])?;
     let mut frame = Frame::read(whole, head_bytes, Version::V1_2)?;

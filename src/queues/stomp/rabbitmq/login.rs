@@ -12,7 +12,8 @@ use super::headers;
 use super::refusal::Refusal;
 use crate::frame::{Frame, Version, Writer};
 
-/// RabbitMQ leaves the socket open after a refused login. tabmq closes it after this many, to slow down the guessing of passwords.
+/// RabbitMQ leaves the socket open after a refused login. tabmq closes it after this many, to slow
+/// down the guessing of passwords.
 const ATTEMPTS_MAX: u8 = 3;
 /// RabbitMQ's `stomp.default_user` and `stomp.default_pass`.
 const GUEST: &str = "guest";
@@ -35,7 +36,8 @@ impl Login {
         }
     }
 
-    /// Opens the connection at the queues, and answers CONNECTED. Returns the version and the name of the session.
+    /// Opens the connection at the queues, and answers CONNECTED. Returns the version and the name
+    /// of the session.
     pub fn connect(
         &mut self,
         mut frame: Frame,
@@ -71,7 +73,8 @@ impl Login {
             }
         })?;
         link.end_handshake();
-        // RabbitMQ looks at the socket once in each interval, and closes it after two to three silent ones.
+        // RabbitMQ looks at the socket once in each interval, and closes it after two to three
+        // silent ones.
         link.set_heartbeats(
             Duration::from_millis(wants / 2),
             Duration::from_millis(3 * sends),
@@ -122,7 +125,8 @@ impl Login {
     }
 }
 
-/// The intervals in which the client sends heartbeats and wants them, in ms. RabbitMQ rounds them down to seconds, but not to 0.
+/// The intervals in which the client sends heartbeats and wants them, in ms. RabbitMQ rounds them
+/// down to seconds, but not to 0.
 fn heartbeats(frame: &Frame) -> Result<[u64; 2], Refusal> {
     let interval = |text: &str| {
         let ms = text.parse::<i64>().ok()?.clamp(0, u32::MAX.into()) as u64;

@@ -14,7 +14,8 @@ const SHORT_BYTES_MAX: usize = 255;
 /// What AMQP adds to the name and the value of a header.
 const FIELD_OVERHEAD_BYTES: usize = 6;
 
-/// As in RabbitMQ, every header that is no property becomes an AMQP header, `receipt` and `content-length` too.
+/// As in RabbitMQ, every header that is no property becomes an AMQP header, `receipt` and
+/// `content-length` too.
 pub fn properties(frame: &Frame) -> Result<Properties, Refusal> {
     let mut properties = Properties {
         delivery_mode: (flag(frame, "persistent") == Some(true)).then_some(2),
@@ -68,7 +69,8 @@ pub fn properties(frame: &Frame) -> Result<Properties, Refusal> {
     })
 }
 
-/// Writes the message's own headers, in RabbitMQ's order. Of AMQP's headers, only strings and integers of 32 or 64 bits are passed on.
+/// Writes the message's own headers, in RabbitMQ's order. Of AMQP's headers, only strings and
+/// integers of 32 or 64 bits are passed on.
 pub fn write_headers(frame: &mut Writer, delivery: &Delivery) {
     let (properties, extra) = (&delivery.message.properties, &delivery.extra_headers);
     let own = properties

@@ -31,7 +31,8 @@ impl Refusal {
         }
     }
 
-    /// RabbitMQ's answer to a header that it can't parse. Since that names no cause, this adds the header `cause`.
+    /// RabbitMQ's answer to a header that it can't parse. Since that names no cause, this adds the
+    /// header `cause`.
     pub fn unparsable(cause: impl Into<String>) -> Self {
         Self::new("Processing error", "Processing error").with("cause", cause)
     }

@@ -1,7 +1,7 @@
 //! The RECEIPT and ERROR frames that wait for the queues.
 //!
-//! A SEND's receipt waits for its confirm. Every other reply waits for a barrier, so that it leaves in order, after the earlier
-//! deliveries, and after the commit of what it reports.
+//! A SEND's receipt waits for its confirm. Every other reply waits for a barrier, so that it leaves
+//! in order, after the earlier deliveries, and after the commit of what it reports.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,7 +1,8 @@
-//! A connection that has logged in: what each command does, and the frames for the outputs of the queues.
+//! A connection that has logged in: what each command does, and the frames for the outputs of the
+//! queues.
 //!
-//! After a DISCONNECT or a fatal error the session is *closing*: it takes no frames, and waits until its replies have left and its
-//! messages and acks are committed. Its last frame follows.
+//! After a DISCONNECT or a fatal error the session is *closing*: it takes no frames, and waits
+//! until its replies have left and its messages and acks are committed. Its last frame follows.
 
 use bytes::Bytes;
 use tabmq_amqp::Unacked;
@@ -106,7 +107,8 @@ impl Session {
         }
     }
 
-    /// Takes an `Output::Confirm`. STOMP has no negative receipt, so a refused message closes the connection, as in RabbitMQ.
+    /// Takes an `Output::Confirm`. STOMP has no negative receipt, so a refused message closes the
+    /// connection, as in RabbitMQ.
     pub fn confirm(&mut self, ticket: u64, accepted: bool, to: &mut Vec<u8>, queues: &mut Queues) {
         let Some(id) = self.replies.confirmed(ticket) else {
             return;
@@ -354,7 +356,8 @@ impl Session {
         Ok(())
     }
 
-    /// Applies all steps, or none. A wrong step closes the connection, which requeues the messages that were taken for acks.
+    /// Applies all steps, or none. A wrong step closes the connection, which requeues the messages
+    /// that were taken for acks.
     fn commit(&mut self, frame: &Frame, queues: &mut Queues) -> Result<(), Refusal> {
         let (mut publishes, mut settlements) = (Vec::new(), Vec::new());
         for step in self.transactions.end(transaction_of(frame)?)? {
@@ -392,7 +395,8 @@ impl Session {
         Ok(())
     }
 
-    /// Begins to close. An error replaces the receipt of a DISCONNECT, which would say that all earlier frames have worked.
+    /// Begins to close. An error replaces the receipt of a DISCONNECT, which would say that all
+    /// earlier frames have worked.
     fn close(&mut self, end: End, queues: &mut Queues) {
         if self.end.is_none() {
             self.transactions = Transactions::default();

@@ -14,7 +14,8 @@ use super::destination::{Destination, TEMP_QUEUE};
 use super::refusal::{Refusal, number_in, quoted};
 use crate::frame::Frame;
 
-/// A consumer tag is one of these before the subscription's id, or before its destination if it has no id.
+/// A consumer tag is one of these before the subscription's id, or before its destination if it has
+/// no id.
 const BY_ID: &str = "T_";
 const BY_DESTINATION: &str = "Q_";
 /// The most names in `Subscriptions::declared`. A forgotten queue is declared again.
@@ -60,7 +61,8 @@ pub struct Subscriptions {
     active: SortedMap<String, ConsumerId>,
     /// Also the cancelled ones whose last deliveries may still come.
     all: SortedMap<ConsumerId, Subscription>,
-    /// As in RabbitMQ, only the first use of `/queue/…` on a connection declares the queue, so later frames need no arguments.
+    /// As in RabbitMQ, only the first use of `/queue/…` on a connection declares the queue, so
+    /// later frames need no arguments.
     declared: BTreeSet<String>,
     /// As on an AMQP channel, a `prefetch-count` also holds for the later subscriptions.
     prefetch: u32,

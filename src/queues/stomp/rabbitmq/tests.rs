@@ -1,4 +1,5 @@
-//! What depends on time, commits and flow control. tests/clients/rabbitmq/stomp compares the frames with RabbitMQ's.
+//! What depends on time, commits and flow control. tests/clients/rabbitmq/stomp compares the frames
+//! with RabbitMQ's.
 
 use tabmq_base::time::{Duration, Instant};
 use tabmq_jms::limits::{DRAIN_TIMEOUT, TRANSACTION_STEPS_MAX};

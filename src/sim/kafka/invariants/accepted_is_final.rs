@@ -1,6 +1,7 @@
-//! When a broker has confirmed that a member accepted a record, the record is finished in `__share_group_state`, stays
-//! finished, and is never delivered again (KIP-932, "Durable share-partition state"). As in Kafka, a deposed leader that
-//! has not heard of its successor may still deliver the record.
+//! When a broker has confirmed that a member accepted a record, the record is finished in
+//! `__share_group_state`, stays finished, and is never delivered again (KIP-932, "Durable
+//! share-partition state"). As in Kafka, a deposed leader that has not heard of its successor may
+//! still deliver the record.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +22,8 @@ pub struct AcceptedIsFinal {
 }
 
 impl AcceptedIsFinal {
-    /// A member has got the confirmation for the record at `offset`. `state` is the group's committed state.
+    /// A member has got the confirmation for the record at `offset`. `state` is the group's
+    /// committed state.
     pub fn confirmed(&mut self, offset: i64, state: &ShareState) {
         self.confirmed.entry(offset).or_insert(state.leader_epoch);
     }

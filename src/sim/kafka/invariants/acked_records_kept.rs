@@ -1,7 +1,8 @@
-//! A record that a broker acknowledged with acks=all is committed at the offset in the response, and stays there
-//! (Kafka's design, "Availability and Durability Guarantees"; Maelstrom's name for the anomaly: lost write). It stays
-//! because a new leader has every committed record (`leader_completeness`), and because replicas never differ in
-//! committed records (`replicas_agree`). A record that its producer failed without sending is in no log.
+//! A record that a broker acknowledged with acks=all is committed at the offset in the response,
+//! and stays there (Kafka's design, "Availability and Durability Guarantees"; Maelstrom's name for
+//! the anomaly: lost write). It stays because a new leader has every committed record
+//! (`leader_completeness`), and because replicas never differ in committed records
+//! (`replicas_agree`). A record that its producer failed without sending is in no log.
 
 use std::collections::BTreeSet;
 
@@ -18,8 +19,8 @@ pub struct AckedRecordsKept {
 }
 
 impl AckedRecordsKept {
-    /// Checks a producer's result with acks=all: its records are in a partition, the first at `base`. A duplicate has
-    /// no offset if the broker has forgotten the original.
+    /// Checks a producer's result with acks=all: its records are in a partition, the first at
+    /// `base`. A duplicate has no offset if the broker has forgotten the original.
     pub fn acked(
         &mut self,
         names: &[RecordName],

@@ -1,6 +1,6 @@
-//! A leader counts a record as committed only if it is in the storage of every node that has to have it: of a majority
-//! of the voters (Raft, section 5.3; KIP-595), or of every in-sync replica, of which there are at least
-//! `min.insync.replicas` (KIP-966).
+//! A leader counts a record as committed only if it is in the storage of every node that has to
+//! have it: of a majority of the voters (Raft, section 5.3; KIP-595), or of every in-sync replica,
+//! of which there are at least `min.insync.replicas` (KIP-966).
 
 use std::collections::BTreeMap;
 
@@ -30,8 +30,9 @@ struct Seen {
 }
 
 impl CommitsDurable {
-    /// Checks a leader whose high watermark has moved. `taken_off`: true for a replica that a reassignment removed. The
-    /// leader may not know of the removal yet and still count this replica, whose log may already be deleted.
+    /// Checks a leader whose high watermark has moved. `taken_off`: true for a replica that a
+    /// reassignment removed. The leader may not know of the removal yet and still count this
+    /// replica, whose log may already be deleted.
     pub(super) fn look(
         &mut self,
         world: &World,
@@ -106,8 +107,8 @@ impl CommitsDurable {
                 (true, true) => None,
             }
         };
-        // In one turn a leader may first raise its high watermark, and then learn of another ISR or set of voters.
-        // Either set is fine.
+        // In one turn a leader may first raise its high watermark, and then learn of another ISR or
+        // set of voters. Either set is fine.
         match wrong(&before.counted).and_then(|_| wrong(&now.counted)) {
             Some(what) => Err(Violation {
                 invariant: "commits_durable",
@@ -118,8 +119,8 @@ impl CommitsDurable {
     }
 }
 
-/// The topic's `min.insync.replicas`, but at most the number of replicas. It comes from the configs, not from the replica
-/// that is being checked.
+/// The topic's `min.insync.replicas`, but at most the number of replicas. It comes from the
+/// configs, not from the replica that is being checked.
 fn min_isr(world: &World, look: &Look<'_>) -> Option<usize> {
     const NAME: &str = "min.insync.replicas";
     let image = world.broker(look.broker)?.image();
@@ -137,7 +138,8 @@ fn min_isr(world: &World, look: &Look<'_>) -> Option<usize> {
     Some(replicas.min(min))
 }
 
-/// The end of the metadata log in a voter's storage, if it is the storage that the leader knows as this voter's.
+/// The end of the metadata log in a voter's storage, if it is the storage that the leader knows as
+/// this voter's.
 fn voter_end(world: &World, leader: BrokerId, voter: BrokerId) -> Offset {
     let directory = world
         .broker(leader)

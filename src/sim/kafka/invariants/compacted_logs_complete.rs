@@ -1,5 +1,6 @@
-//! A new leader of a compacted log has it up to the last offset that was committed in earlier epochs. This is
-//! `leader_completeness` by offsets alone: each replica compacts at its own time, so their batches can't be compared.
+//! A new leader of a compacted log has it up to the last offset that was committed in earlier
+//! epochs. This is `leader_completeness` by offsets alone: each replica compacts at its own time,
+//! so their batches can't be compared.
 
 use std::collections::BTreeMap;
 

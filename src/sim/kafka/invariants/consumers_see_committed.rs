@@ -1,6 +1,6 @@
-//! A consumer receives only committed records, as they are in the log, and without a gap (Kafka's design, "Replicated
-//! Logs"; Maelstrom's names: unseen and skip). After a rebalance it begins at the group's committed offset or before
-//! it.
+//! A consumer receives only committed records, as they are in the log, and without a gap (Kafka's
+//! design, "Replicated Logs"; Maelstrom's names: unseen and skip). After a rebalance it begins at
+//! the group's committed offset or before it.
 
 use tabmq_base::types::{Offset, TopicPartition};
 use tabmq_client::FetchedBatch;
@@ -12,8 +12,8 @@ use super::{Checked, History, Violation};
 pub struct ConsumersSeeCommitted;
 
 impl ConsumersSeeCommitted {
-    /// Checks a batch that a consumer received. `expected` is the offset after the previous batch of the same
-    /// assignment; `committed` is the group's committed offset.
+    /// Checks a batch that a consumer received. `expected` is the offset after the previous batch
+    /// of the same assignment; `committed` is the group's committed offset.
     pub fn given(
         &self,
         history: &History,

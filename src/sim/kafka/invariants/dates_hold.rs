@@ -1,5 +1,6 @@
-//! Records follow the wall clock, and sessions do not (`base::time`). A record has the date of its send, is not refused for it,
-//! and is not deleted before its retention is over. A jump of the date fences no broker.
+//! Records follow the wall clock, and sessions do not (`base::time`). A record has the date of its
+//! send, is not refused for it, and is not deleted before its retention is over. A jump of the date
+//! fences no broker.
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::{Duration, Instant};
@@ -25,7 +26,8 @@ pub(crate) struct DatesHold {
 }
 
 impl DatesHold {
-    /// `stable`: the number of brokers that have no reason to be fenced, because only the date has moved so far.
+    /// `stable`: the number of brokers that have no reason to be fenced, because only the date has
+    /// moved so far.
     pub(crate) fn look(&mut self, world: &World, checker: &Checker, stable: usize) -> Checked {
         let new = world
             .events()
@@ -73,7 +75,8 @@ impl DatesHold {
 
     /// Checks a send's error. `oldest`: the time of the first call that may have shared its batch.
     pub(crate) fn failed(world: &World, oldest: Instant, error: &ClientError) -> Checked {
-        // A broker that starts after the clock was set back knows nothing of the later date, and must refuse what is far ahead.
+        // A broker that starts after the clock was set back knows nothing of the later date, and
+        // must refuse what is far ahead.
         let is_unknown = |(at, by_ms): (Instant, i64)| by_ms < 0 && at <= world.last_start();
         let is_refused = error.kind == FailureKind::Protocol(ErrorCode::InvalidTimestamp);
         match is_refused && !world.wall_clock().jumps_since(oldest).any(is_unknown) {

@@ -1,6 +1,7 @@
-//! A dead letter (KIP-1191) is of a record that a member of the share group rejected, or that was delivered as often as the
-//! group allows. Once the group is quiet, it has accepted each record or written a dead letter for it (`workers`). There may be
-//! several for one record, because a broker does not write the dead letter and the group's state at once.
+//! A dead letter (KIP-1191) is of a record that a member of the share group rejected, or that was
+//! delivered as often as the group allows. Once the group is quiet, it has accepted each record or
+//! written a dead letter for it (`workers`). There may be several for one record, because a broker
+//! does not write the dead letter and the group's state at once.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +26,8 @@ impl DeadLetters {
         self.rejected.insert(offset.0);
     }
 
-    /// Checks the new dead letters. `deliveries_max`: how often the group allows to deliver a record.
+    /// Checks the new dead letters. `deliveries_max`: how often the group allows to deliver a
+    /// record.
     pub fn look(&mut self, letters: &Committed, deliveries_max: i64) -> Checked {
         while self.checked < letters.end() {
             let letter = letters.record(self.checked);

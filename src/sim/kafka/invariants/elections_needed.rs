@@ -1,5 +1,6 @@
-//! A voter begins a new epoch only if a majority of the voters, itself included, has been without a leader at some time
-//! since its pre-vote began (KIP-996). So a voter that was cut off does not depose a working leader.
+//! A voter begins a new epoch only if a majority of the voters, itself included, has been without a
+//! leader at some time since its pre-vote began (KIP-996). So a voter that was cut off does not
+//! depose a working leader.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,6 @@
-//! Epochs never decrease: neither a node's quorum epoch, which survives restarts once it is stored (Raft, section 5.1,
-//! "terms act as a logical clock"; figure 2, persistent state), nor a replica's leader epoch while its broker runs
-//! (KIP-101).
+//! Epochs never decrease: neither a node's quorum epoch, which survives restarts once it is stored
+//! (Raft, section 5.1, "terms act as a logical clock"; figure 2, persistent state), nor a replica's
+//! leader epoch while its broker runs (KIP-101).
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,6 @@
-//! A program that reads records, and writes its results and its offsets in one transaction, has exactly one committed
-//! result for each record, in the order of the records (KIP-98, "consume-transform-produce"). The program is `relay`.
+//! A program that reads records, and writes its results and its offsets in one transaction, has
+//! exactly one committed result for each record, in the order of the records (KIP-98,
+//! "consume-transform-produce"). The program is `relay`.
 
 use tabmq_base::types::Offset;
 use tabmq_protocol::records::Record;
@@ -16,7 +17,8 @@ pub struct ExactlyOnce {
 }
 
 impl ExactlyOnce {
-    /// Checks a result whose transaction is committed. Its value is the offset of the record that was read.
+    /// Checks a result whose transaction is committed. Its value is the offset of the record that
+    /// was read.
     pub(super) fn result(&mut self, result: &Record) -> Checked {
         let value = String::from_utf8_lossy(result.value.as_deref().unwrap_or_default());
         if value.parse() != Ok(self.next.0) {

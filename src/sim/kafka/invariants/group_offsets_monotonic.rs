@@ -1,6 +1,7 @@
-//! A group's committed offset never decreases without a reset (Maelstrom's name: non-monotonic), and a successful
-//! commit is in the log of `__consumer_offsets` (Kafka's `GroupCoordinator` answers when the records are below the high
-//! watermark). Deleting a topic deletes its offsets. No consumer seeks back in these runs.
+//! A group's committed offset never decreases without a reset (Maelstrom's name: non-monotonic),
+//! and a successful commit is in the log of `__consumer_offsets` (Kafka's `GroupCoordinator`
+//! answers when the records are below the high watermark). Deleting a topic deletes its offsets. No
+//! consumer seeks back in these runs.
 
 use std::collections::BTreeMap;
 

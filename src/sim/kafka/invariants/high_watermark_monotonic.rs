@@ -1,6 +1,7 @@
-//! A replica's high watermark never decreases while its broker runs: records that consumers have read stay in the log
-//! (Kafka's replication design; KIP-207). Elections here are clean; an unclean one may remove committed records by
-//! design. The quorum's high watermark is Raft's commit index, which only increases (Raft, figure 2).
+//! A replica's high watermark never decreases while its broker runs: records that consumers have
+//! read stay in the log (Kafka's replication design; KIP-207). Elections here are clean; an unclean
+//! one may remove committed records by design. The quorum's high watermark is Raft's commit index,
+//! which only increases (Raft, figure 2).
 
 use std::collections::BTreeMap;
 
@@ -23,7 +24,8 @@ impl HighWatermarkMonotonic {
     pub(super) fn look(&mut self, look: &Look<'_>) -> Checked {
         let now = (look.life, look.high_watermark, look.log.log_start_offset());
         let last = self.last.insert((look.broker, look.id), now).unwrap_or(now);
-        // An empty follower goes back to the beginning of the batch that has its leader's log start.
+        // An empty follower goes back to the beginning of the batch that has its leader's log
+        // start.
         let is_at_start = look.leads.is_none()
             && look.high_watermark == look.log.log_start_offset()
             && last.1 == last.2;

@@ -1,6 +1,6 @@
-//! Brokers that have replayed the metadata log up to the same offset have the same image (Raft, figure 3, "State
-//! Machine Safety"; KIP-500), whether they replayed records or a snapshot. A snapshot contains that image, too
-//! (KIP-630).
+//! Brokers that have replayed the metadata log up to the same offset have the same image (Raft,
+//! figure 3, "State Machine Safety"; KIP-500), whether they replayed records or a snapshot. A
+//! snapshot contains that image, too (KIP-630).
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
-//! Every member of an ISR is active, and has every committed record (KIP-497, KIP-903: the controller refuses an ISR
-//! from a stale leader, or with an earlier incarnation). A fenced broker may not join an ISR (KIP-841). Only the last
-//! member stays when it is fenced, because it alone has every record. Checked when the first broker replays a state of
-//! the metadata.
+//! Every member of an ISR is active, and has every committed record (KIP-497, KIP-903: the
+//! controller refuses an ISR from a stale leader, or with an earlier incarnation). A fenced broker
+//! may not join an ISR (KIP-841). Only the last member stays when it is fenced, because it alone
+//! has every record. Checked when the first broker replays a state of the metadata.
 
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
-//! A new leader has every record that was committed in earlier epochs (Raft, section 5.4 and figure 3, "Leader
-//! Completeness"). The same holds for every clean election of a partition leader, because it comes from the ISR
-//! (Kafka's design, "Replicated Logs: Quorums, ISRs, and State Machines"). A broker may learn of its election only
-//! after later epochs have begun. It need not have the records that were committed in those epochs, whenever they were
-//! written.
+//! A new leader has every record that was committed in earlier epochs (Raft, section 5.4 and figure
+//! 3, "Leader Completeness"). The same holds for every clean election of a partition leader,
+//! because it comes from the ISR (Kafka's design, "Replicated Logs: Quorums, ISRs, and State
+//! Machines"). A broker may learn of its election only after later epochs have begun. It need not
+//! have the records that were committed in those epochs, whenever they were written.
 
 use bytes::Bytes;
 

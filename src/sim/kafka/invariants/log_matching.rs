@@ -1,9 +1,11 @@
-//! If two logs have a batch with the same offset and epoch, they are equal up to that batch (Raft, section 5.3 and
-//! figure 3, "Log Matching"; KIP-101 and KIP-279 for partitions). Checked by induction: a batch with the same offset
-//! and epoch has the same content and the same previous batch on all replicas.
+//! If two logs have a batch with the same offset and epoch, they are equal up to that batch (Raft,
+//! section 5.3 and figure 3, "Log Matching"; KIP-101 and KIP-279 for partitions). Checked by
+//! induction: a batch with the same offset and epoch has the same content and the same previous
+//! batch on all replicas.
 //!
-//! The check reads each replica's storage, whether the broker runs or not. A leader that never stored a batch may lose
-//! it (after a failed write) and write another batch at that offset, as long as no follower has the first one.
+//! The check reads each replica's storage, whether the broker runs or not. A leader that never
+//! stored a batch may lose it (after a failed write) and write another batch at that offset, as
+//! long as no follower has the first one.
 
 use std::collections::BTreeMap;
 
@@ -25,14 +27,16 @@ struct Seen {
 }
 
 impl LogMatching {
-    /// Forgets a replica's batches. Call it when the end of the log was truncated, or the broker has started again.
+    /// Forgets a replica's batches. Call it when the end of the log was truncated, or the broker
+    /// has started again.
     pub(super) fn forget(&mut self, broker: BrokerId, log: LogId) {
         if let Some(replicas) = self.logs.get_mut(&log) {
             replicas.remove(&broker);
         }
     }
 
-    /// Checks a batch in a replica's storage. `before` is the previous batch; `None` at the beginning of the log.
+    /// Checks a batch in a replica's storage. `before` is the previous batch; `None` at the
+    /// beginning of the log.
     pub(super) fn batch(
         &mut self,
         look: &Look<'_>,

@@ -1,5 +1,5 @@
-//! Brokers whose stored records a fault has removed. Until such a broker has registered again, the cluster can't know of
-//! the loss, and missing records on it are no violation.
+//! Brokers whose stored records a fault has removed. Until such a broker has registered again, the
+//! cluster can't know of the loss, and missing records on it are no violation.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! The invariants: rules that hold at every moment of a run, one file each, with their sources. After each step of the
-//! run, the checker looks at everything that the step may have changed.
+//! The invariants: rules that hold at every moment of a run, one file each, with their sources.
+//! After each step of the run, the checker looks at everything that the step may have changed.
 
 mod accepted_is_final;
 mod acked_records_kept;
@@ -151,8 +151,8 @@ struct Watch {
     agreed: Offset,
 }
 
-/// The state of a broker's logs at the previous check. Most steps change one log or none. Comparing with this state
-/// finds the changed ones without a search for each log.
+/// The state of a broker's logs at the previous check. Most steps change one log or none. Comparing
+/// with this state finds the changed ones without a search for each log.
 #[derive(Debug, Clone, Default)]
 struct Seen {
     life: u64,
@@ -180,7 +180,8 @@ pub struct Checker {
     pub losses: Losses,
     watches: BTreeMap<(BrokerId, LogId), Watch>,
     seen: BTreeMap<BrokerId, Seen>,
-    /// Logs with a violation. The Lab goes on after one, and further checks of the log would only repeat it.
+    /// Logs with a violation. The Lab goes on after one, and further checks of the log would only
+    /// repeat it.
     unchecked: BTreeSet<LogId>,
     compacted: CompactedLogsComplete,
     one_leader: OneLeader,
@@ -345,7 +346,8 @@ impl Checker {
             .filter(|(log, _)| *log != LogId::METADATA)
     }
 
-    /// Forgets the replicas that were removed from a broker. If one comes back, it is a new replica.
+    /// Forgets the replicas that were removed from a broker. If one comes back, it is a new
+    /// replica.
     fn forget_removed(&mut self, id: BrokerId, broker: &Broker) {
         // Both lists are in the order of their log ids.
         let mut hosted = broker
@@ -385,7 +387,8 @@ impl Checker {
             && watch.leads == look.leads;
         let elected =
             look.leads.is_some() && (watch.leads != look.leads || watch.life != look.life);
-        // A truncation that reads from storage may end lower than it began: at the start of a batch, or at damage.
+        // A truncation that reads from storage may end lower than it began: at the start of a
+        // batch, or at damage.
         let is_cut_further = watch.is_truncating && end < watch.log_end;
         watch.is_truncating = look.log.is_truncating();
         if watch.life != look.life || watch.truncations != look.log.truncations() || is_cut_further
@@ -394,7 +397,8 @@ impl Checker {
             watch.agreed = watch.matched;
             watch.last = None;
             self.log_matching.forget(look.broker, look.id);
-            // A replica that has found damage leaves the ISR, and then fetches committed records again.
+            // A replica that has found damage leaves the ISR, and then fetches committed records
+            // again.
             if storage.was_damaged(look.id)
                 && status.is_some_and(|status| !status.isr.contains(&look.broker))
             {
@@ -470,7 +474,8 @@ impl Checker {
         Ok(())
     }
 
-    /// Compares the batches below the replica's high watermark with the committed history, and adds the new ones to it.
+    /// Compares the batches below the replica's high watermark with the committed history, and adds
+    /// the new ones to it.
     fn commit(
         &mut self,
         storage: &FaultyStorage,
@@ -521,7 +526,8 @@ impl Checker {
         self.isr_members.newest()
     }
 
-    /// Call this before a replica is compacted. From then on its offsets are checked, but not its batches.
+    /// Call this before a replica is compacted. From then on its offsets are checked, but not its
+    /// batches.
     pub fn compacts(&mut self, log: LogId) {
         self.compacted.add(log);
     }

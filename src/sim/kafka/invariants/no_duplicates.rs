@@ -1,5 +1,6 @@
-//! A record of an idempotent producer is in the log once, however often the producer sent it (KIP-98, "Idempotent
-//! Producer Guarantees"). A record may be missing only if the producer gave its batch up.
+//! A record of an idempotent producer is in the log once, however often the producer sent it
+//! (KIP-98, "Idempotent Producer Guarantees"). A record may be missing only if the producer gave
+//! its batch up.
 
 use std::collections::BTreeMap;
 

@@ -1,6 +1,6 @@
-//! After a pause, a broker appends no records in a leader epoch that ended during the pause, however soon a request
-//! arrives: it first checks its leadership. (Kafka does not check; there, only acks=all protects a producer, because
-//! such records are never acknowledged.)
+//! After a pause, a broker appends no records in a leader epoch that ended during the pause,
+//! however soon a request arrives: it first checks its leadership. (Kafka does not check; there,
+//! only acks=all protects a producer, because such records are never acknowledged.)
 
 use std::collections::BTreeMap;
 

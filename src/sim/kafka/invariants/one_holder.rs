@@ -1,6 +1,6 @@
-//! A record of a share group has one holder at a time: the leader takes it back before another member gets it. Each
-//! delivery counts, and the count never exceeds the group's limit (KIP-932, "In-flight records"). Acquisitions are not
-//! written, so each leader epoch is checked by itself.
+//! A record of a share group has one holder at a time: the leader takes it back before another
+//! member gets it. Each delivery counts, and the count never exceeds the group's limit (KIP-932,
+//! "In-flight records"). Acquisitions are not written, so each leader epoch is checked by itself.
 
 use std::collections::BTreeMap;
 

@@ -1,6 +1,7 @@
-//! An epoch has at most one leader: in the quorum (Raft, section 5.2 and figure 3, "Election Safety"; KIP-595) and in
-//! each partition (KIP-101, KIP-497). The quorum's leader was elected with votes that a majority has stored (figure 2,
-//! persistent state), because a node may forget a vote that is not stored, and vote again.
+//! An epoch has at most one leader: in the quorum (Raft, section 5.2 and figure 3, "Election
+//! Safety"; KIP-595) and in each partition (KIP-101, KIP-497). The quorum's leader was elected with
+//! votes that a majority has stored (figure 2, persistent state), because a node may forget a vote
+//! that is not stored, and vote again.
 
 use std::collections::BTreeMap;
 

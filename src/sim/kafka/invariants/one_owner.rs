@@ -1,5 +1,5 @@
-//! In one generation of a group, each partition is assigned to at most one member (Kafka's consumer rebalance protocol;
-//! KIP-62).
+//! In one generation of a group, each partition is assigned to at most one member (Kafka's consumer
+//! rebalance protocol; KIP-62).
 
 use std::collections::BTreeMap;
 

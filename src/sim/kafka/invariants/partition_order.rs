@@ -1,6 +1,6 @@
-//! A producer's records in one partition are in the order in which it sent them (Kafka's design, "Guarantees"). This
-//! compares the first offset of each acknowledged record: a record that the producer gave up may still arrive, and
-//! without idempotence a retry may write a record twice.
+//! A producer's records in one partition are in the order in which it sent them (Kafka's design,
+//! "Guarantees"). This compares the first offset of each acknowledged record: a record that the
+//! producer gave up may still arrive, and without idempotence a retry may write a record twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,12 +1,14 @@
-//! After the last fault the cluster recovers: every partition has a leader, all its replicas are in sync and have every
-//! record, and all brokers have the same metadata (openraft's turmoil tests: heal, then require progress). The
-//! functions here return what is still missing; `run` sets the virtual time within which nothing may be missing.
+//! After the last fault the cluster recovers: every partition has a leader, all its replicas are in
+//! sync and have every record, and all brokers have the same metadata (openraft's turmoil tests:
+//! heal, then require progress). The functions here return what is still missing; `run` sets the
+//! virtual time within which nothing may be missing.
 
 use tabmq_broker::Broker;
 
 use super::{History, World};
 
-/// The first thing that is missing until all brokers, leaders and ISRs have recovered; `None` if nothing is.
+/// The first thing that is missing until all brokers, leaders and ISRs have recovered; `None` if
+/// nothing is.
 pub fn metadata_caught_up(world: &World) -> Option<String> {
     let mut replayed = None;
     for id in world.ids() {

@@ -1,6 +1,7 @@
-//! A reassignment completes only when every added replica is in sync; if the partition is left with fewer replicas,
-//! only when all of them are (KIP-455, and Kafka 4.3's rule). The ISR and the eligible leader replicas contain only
-//! replicas of the partition. Checked when the first broker replays a state of the metadata.
+//! A reassignment completes only when every added replica is in sync; if the partition is left with
+//! fewer replicas, only when all of them are (KIP-455, and Kafka 4.3's rule). The ISR and the
+//! eligible leader replicas contain only replicas of the partition. Checked when the first broker
+//! replays a state of the metadata.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,13 +14,14 @@ use super::{Checked, Violation};
 pub(super) struct ReassignmentsComplete {
     newest: Offset,
     last: BTreeMap<LogId, PartitionState>,
-    /// For each broker that was removed from a partition, the epoch of the partition's last removal.
+    /// For each broker that was removed from a partition, the epoch of the partition's last
+    /// removal.
     taken_off: BTreeMap<(LogId, BrokerId), PartitionEpoch>,
 }
 
 impl ReassignmentsComplete {
-    /// True if broker `id` was removed from the partition after the partition epoch `known`. It may have been added
-    /// again since.
+    /// True if broker `id` was removed from the partition after the partition epoch `known`. It may
+    /// have been added again since.
     pub(super) fn took_off(&self, log: LogId, id: BrokerId, known: PartitionEpoch) -> bool {
         self.taken_off
             .get(&(log, id))
@@ -77,8 +79,8 @@ impl ReassignmentsComplete {
     }
 }
 
-/// True if the change completes a reassignment: it removes the replaced replicas. Cancelling removes the added ones
-/// instead.
+/// True if the change completes a reassignment: it removes the replaced replicas. Cancelling
+/// removes the added ones instead.
 fn completes(before: &PartitionState, after: &PartitionState) -> bool {
     let without = |gone: &[BrokerId]| -> BTreeSet<BrokerId> {
         before

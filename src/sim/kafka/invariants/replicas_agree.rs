@@ -1,5 +1,6 @@
-//! The records below a replica's high watermark are the same on all replicas (Kafka's replication design, "a message is
-//! committed when all in-sync replicas have it"; Raft, figure 3, "State Machine Safety"), and can be read.
+//! The records below a replica's high watermark are the same on all replicas (Kafka's replication
+//! design, "a message is committed when all in-sync replicas have it"; Raft, figure 3, "State
+//! Machine Safety"), and can be read.
 
 use bytes::Bytes;
 
@@ -30,7 +31,8 @@ impl ReplicasAgree {
             }
             at = Some(found.next);
         }
-        // After a restart a leader's high watermark is its log start, which DeleteRecords may have left within a batch.
+        // After a restart a leader's high watermark is its log start, which DeleteRecords may have
+        // left within a batch.
         let around = history
             .log(look.id)
             .and_then(|log| log.batch_around(look.high_watermark));

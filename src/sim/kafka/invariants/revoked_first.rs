@@ -1,5 +1,6 @@
-//! In a consumer group, a member gets a partition only after its last owner has given it up or was removed (KIP-848,
-//! "Reconciliation"). Members are in different epochs during a rebalance, so `one_owner` does not see this.
+//! In a consumer group, a member gets a partition only after its last owner has given it up or was
+//! removed (KIP-848, "Reconciliation"). Members are in different epochs during a rebalance, so
+//! `one_owner` does not see this.
 
 use std::collections::BTreeMap;
 

@@ -1,6 +1,6 @@
-//! A transaction takes effect completely or not at all: consumers with `read_committed` see all of its records, once,
-//! or none (KIP-98). They never read past an open transaction, and the last stable offset never decreases. No
-//! transaction stays open when its producer is gone.
+//! A transaction takes effect completely or not at all: consumers with `read_committed` see all of
+//! its records, once, or none (KIP-98). They never read past an open transaction, and the last
+//! stable offset never decreases. No transaction stays open when its producer is gone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -124,7 +124,8 @@ impl TransactionsWhole {
             .filter(|first| *first < look.high_watermark)
             .min();
         match first.filter(|first| stable > *first) {
-            // The transaction's marker may be below a high watermark that only this leader knows yet.
+            // The transaction's marker may be below a high watermark that only this leader knows
+            // yet.
             Some(first)
                 if self
                     .ends
@@ -176,8 +177,8 @@ impl TransactionsWhole {
         }
     }
 
-    /// Compares the visible records with the results that producers got. Each record in `sent` is in all of
-    /// `partitions`, or in none.
+    /// Compares the visible records with the results that producers got. Each record in `sent` is
+    /// in all of `partitions`, or in none.
     pub fn at_the_end(&self, sent: &BTreeMap<RecordName, Ended>, partitions: usize) -> Checked {
         for (name, ended) in sent {
             let seen = self.visible.get(name).map_or(0, BTreeSet::len);

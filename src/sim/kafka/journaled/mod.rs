@@ -1,5 +1,6 @@
-//! The journal of a browser's storage (`storage::journal`) over a database in memory, with small limits, failing commits
-//! and crashes between any two of them. A `FaultyStorage` gives it each write, and compares what it reads.
+//! The journal of a browser's storage (`storage::journal`) over a database in memory, with small
+//! limits, failing commits and crashes between any two of them. A `FaultyStorage` gives it each
+//! write, and compares what it reads.
 
 use std::cell::{Cell, RefCell};
 use std::pin::pin;
@@ -115,7 +116,8 @@ impl Journaled {
         *self = Journaled::new(stored, self.rng.next_u64());
     }
 
-    /// Commits operations, perhaps after a failed attempt. Then it may do a step, which may fail, and may crash.
+    /// Commits operations, perhaps after a failed attempt. Then it may do a step, which may fail,
+    /// and may crash.
     pub fn write(&mut self, ops: &[&IoOp]) {
         if self.rng.below(50) == 0 {
             self.rows.fault.set(Some(false));

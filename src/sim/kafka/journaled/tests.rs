@@ -138,7 +138,8 @@ fn any_commits_read_back_as_from_a_plain_storage_through_failures_and_crashes() 
     }
 }
 
-/// Sends that append to each of `logs`, with the steps that are due between them. Returns the number of puts.
+/// Sends that append to each of `logs`, with the steps that are due between them. Returns the
+/// number of puts.
 fn puts_of(rows: &Rows, journal: &Journal, logs: u64, sends: i64) -> usize {
     for send in 0..sends {
         let ops: Vec<IoOp> = (0..logs)
@@ -308,7 +309,8 @@ fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
     }
 }
 
-/// Opens the journal as a broker does, and does the steps that may not wait. Also gives its logs and its damaged entries.
+/// Opens the journal as a broker does, and does the steps that may not wait. Also gives its logs
+/// and its damaged entries.
 fn opened(rows: &Rows) -> (Journal, Vec<LogId>, Vec<(Offset, usize)>) {
     let (journal, mut inventory) = (Journal::default(), rows.stored.borrow_mut().inventory());
     at_once(journal.complete(rows, &mut inventory)).unwrap();
@@ -322,7 +324,8 @@ fn opened(rows: &Rows) -> (Journal, Vec<LogId>, Vec<(Offset, usize)>) {
 #[test]
 fn whichever_entry_is_damaged_its_logs_lose_nothing_that_was_moved_or_is_written_later() {
     let (rows, journal) = (Rows::default(), Journal::default());
-    // Log 1 begins in the journal. Log 0 goes there, is moved by a large append, and goes there again.
+    // Log 1 begins in the journal. Log 0 goes there, is moved by a large append, and goes there
+    // again.
     let sizes = [(0, 100); 12]
         .into_iter()
         .chain([(1, 100); 5])

@@ -1,5 +1,5 @@
-//! Executes brokers' storage operations. Those that end at the same time complete together, as those of one transaction do
-//! in a browser.
+//! Executes brokers' storage operations. Those that end at the same time complete together, as
+//! those of one transaction do in a browser.
 
 use tabmq_base::types::{BrokerId, LogId};
 use tabmq_broker::Input;
@@ -14,11 +14,13 @@ impl World {
         let Some(node) = self.nodes.get_mut(&id) else {
             return;
         };
-        // A watcher learns the cause of each output, and a paused broker's host holds single inputs.
+        // A watcher learns the cause of each output, and a paused broker's host holds single
+        // inputs.
         let groups = self.tap.0.is_none() && node.paused_at.is_none() && node.held.is_empty();
         let own = (id, node.incarnation);
-        // New metadata may remove a replica, and the flushed note of a clean shutdown ends the broker, so the checks must first
-        // see what they have committed. The broker itself ends a run of results at such an operation.
+        // New metadata may remove a replica, and the flushed note of a clean shutdown ends the
+        // broker, so the checks must first see what they have committed. The broker itself ends a
+        // run of results at such an operation.
         let joins = |next: &Happening| {
             groups
                 && matches!(next, Happening::Io { id, incarnation, op, .. }

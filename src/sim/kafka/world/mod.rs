@@ -1,5 +1,6 @@
-//! A cluster of real brokers in a simulated network, with simulated storage and virtual time. One seed and one event
-//! queue determine everything: the same calls in the same order give the same trace.
+//! A cluster of real brokers in a simulated network, with simulated storage and virtual time. One
+//! seed and one event queue determine everything: the same calls in the same order give the same
+//! trace.
 
 mod computer;
 mod io;
@@ -55,7 +56,8 @@ pub struct Impairment {
     pub delay: Duration,
     /// The share of messages that are lost, in thousandths.
     pub loss_permille: u64,
-    /// Loses every message of partitions' replication. Heartbeats and the quorum's messages get through.
+    /// Loses every message of partitions' replication. Heartbeats and the quorum's messages get
+    /// through.
     pub loses_replication: bool,
 }
 
@@ -63,7 +65,8 @@ pub struct Impairment {
 struct Line {
     broker: BrokerId,
     incarnation: u64,
-    /// True if data on this connection was lost. Nothing more gets through, and it closes when the network works again.
+    /// True if data on this connection was lost. Nothing more gets through, and it closes when the
+    /// network works again.
     broken: bool,
     /// Bytes that the client has received and has not confirmed to its broker yet.
     taken: usize,
@@ -113,7 +116,8 @@ pub struct World {
     keeps_frequent: bool,
     /// Brokers whose state may have changed since `next_touched` returned them.
     touched: Vec<BrokerId>,
-    /// Brokers that have been resumed, and have not yet received all inputs from the time of their pause.
+    /// Brokers that have been resumed, and have not yet received all inputs from the time of their
+    /// pause.
     resuming: VecDeque<BrokerId>,
     /// See `let_sleep`.
     lets_sleep: bool,
@@ -223,17 +227,20 @@ impl World {
         self.codes.get(event.coded_reason()?)
     }
 
-    /// Leaves frequent events out of `events` from now on. They would take most of a long run's memory.
+    /// Leaves frequent events out of `events` from now on. They would take most of a long run's
+    /// memory.
     pub fn forget_frequent_events(&mut self) {
         self.keeps_frequent = false;
     }
 
-    /// The reports since the last call. The first call turns reports on; from then on they take the place of `events`.
+    /// The reports since the last call. The first call turns reports on; from then on they take the
+    /// place of `events`.
     pub fn take_reports(&mut self) -> Vec<Tapped> {
         self.tap.0.replace(Vec::new()).unwrap_or_default()
     }
 
-    /// From now on each message and storage operation takes `min`, and a random time within `latencies` more.
+    /// From now on each message and storage operation takes `min`, and a random time within
+    /// `latencies` more.
     pub fn set_latencies(&mut self, min: Duration, latencies: Latencies) {
         (self.latency_min, self.latencies) = (min, latencies);
     }
@@ -243,7 +250,8 @@ impl World {
         self.impairments.insert((from, to), impairment);
     }
 
-    /// Sets how long each turn keeps a broker's thread busy. Only quotas see it: the world's time does not pass.
+    /// Sets how long each turn keeps a broker's thread busy. Only quotas see it: the world's time
+    /// does not pass.
     pub fn set_turn_takes(&mut self, id: BrokerId, time: Duration) {
         if let Some(node) = self.nodes.get_mut(&id) {
             node.turn_takes = time;
@@ -284,7 +292,8 @@ impl World {
         self.nodes.remove(&id);
     }
 
-    /// Crashes a broker. Writes that are not committed to its storage are lost, and its connections close.
+    /// Crashes a broker. Writes that are not committed to its storage are lost, and its connections
+    /// close.
     pub fn crash(&mut self, id: BrokerId) {
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) else {
             return;
@@ -309,8 +318,8 @@ impl World {
         }
     }
 
-    /// Crashes a broker in the middle of its storage operations. `rng` decides which of them are committed, and whether
-    /// one is torn.
+    /// Crashes a broker in the middle of its storage operations. `rng` decides which of them are
+    /// committed, and whether one is torn.
     pub fn crash_midway(&mut self, id: BrokerId, mut rng: Rng) {
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) else {
             return;
@@ -349,7 +358,8 @@ impl World {
         }
     }
 
-    /// Crashes a broker because its machine loses power. Committed operations that were not flushed may be lost, too.
+    /// Crashes a broker because its machine loses power. Committed operations that were not flushed
+    /// may be lost, too.
     pub fn lose_power(&mut self, id: BrokerId, mut rng: Rng) {
         if self
             .nodes
@@ -363,7 +373,8 @@ impl World {
         }
     }
 
-    /// Crashes a broker and removes its storage. The next start gives it the same id and an empty storage.
+    /// Crashes a broker and removes its storage. The next start gives it the same id and an empty
+    /// storage.
     pub fn lose_storage(&mut self, id: BrokerId) {
         self.crash(id);
         if let Some(node) = self.nodes.get_mut(&id) {
@@ -371,14 +382,16 @@ impl World {
         }
     }
 
-    /// The storage that a voter votes with, even if it is lost. A nil `directory` matches the current one.
+    /// The storage that a voter votes with, even if it is lost. A nil `directory` matches the
+    /// current one.
     pub fn voter_storage(&self, id: BrokerId, directory: Uuid) -> Option<&FaultyStorage> {
         let node = self.nodes.get(&id)?;
         let mut all = std::iter::once(&node.storage).chain(&node.lost);
         all.find(|storage| directory.is_nil() || storage.quorum_state().directory == directory)
     }
 
-    /// Pauses a broker: no input reaches it until `resume`, and no connection closes. Its storage continues to work.
+    /// Pauses a broker: no input reaches it until `resume`, and no connection closes. Its storage
+    /// continues to work.
     pub fn pause(&mut self, id: BrokerId) {
         let now = self.now;
         if let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) {
@@ -465,8 +478,8 @@ impl World {
         self.turn(id, Broker::halt);
     }
 
-    /// Cuts the link from one broker to another in one direction, or heals it. Messages on a cut link are lost without
-    /// an error, as in a network that drops packets.
+    /// Cuts the link from one broker to another in one direction, or heals it. Messages on a cut
+    /// link are lost without an error, as in a network that drops packets.
     pub fn set_cut(&mut self, from: BrokerId, to: BrokerId, cut: bool) {
         if cut {
             self.cuts.insert((from, to));
@@ -475,7 +488,8 @@ impl World {
         }
     }
 
-    /// Cuts the link between two brokers in both directions, until `heal_splits`. `set_cut` does not heal it.
+    /// Cuts the link between two brokers in both directions, until `heal_splits`. `set_cut` does
+    /// not heal it.
     pub fn split(&mut self, a: BrokerId, b: BrokerId) {
         self.splits.extend([(a, b), (b, a)]);
     }
@@ -485,8 +499,8 @@ impl World {
         self.splits.clear();
     }
 
-    /// Closes the link between two brokers, or lets it open again. While it is `down`, it can't be opened. Both brokers
-    /// see the connections close, and messages in flight are lost.
+    /// Closes the link between two brokers, or lets it open again. While it is `down`, it can't be
+    /// opened. Both brokers see the connections close, and messages in flight are lost.
     pub fn set_link_down(&mut self, a: BrokerId, b: BrokerId, down: bool) {
         let link = self.links.entry((a.min(b), a.max(b))).or_default();
         link.down = down;
@@ -504,8 +518,8 @@ impl World {
         self.links.entry((a.min(b), a.max(b))).or_default().slower = by;
     }
 
-    /// Hides a broker from clients, or shows it again. Meanwhile messages in both directions are lost. When the broker
-    /// is shown again, the connections that lost messages close.
+    /// Hides a broker from clients, or shows it again. Meanwhile messages in both directions are
+    /// lost. When the broker is shown again, the connections that lost messages close.
     pub fn hide_from_clients(&mut self, id: BrokerId, hide: bool) {
         if hide {
             self.hidden.insert(id);
@@ -618,7 +632,8 @@ impl World {
         self.lines.remove(&conn);
     }
 
-    /// Counts the bytes that a client has received, and confirms them to the broker from time to time.
+    /// Counts the bytes that a client has received, and confirms them to the broker from time to
+    /// time.
     fn took(&mut self, conn: ClientConn, bytes: usize) {
         let Some(line) = self.lines.get_mut(&conn) else {
             return;
@@ -656,7 +671,8 @@ impl World {
         self.inbox.pop_front()
     }
 
-    /// Runs the next event. If that event is later than `until`, this only moves the time to `until` and returns false.
+    /// Runs the next event. If that event is later than `until`, this only moves the time to
+    /// `until` and returns false.
     pub fn step(&mut self, until: Instant) -> bool {
         if self.give_held() {
             return true;
@@ -715,7 +731,8 @@ impl World {
         true
     }
 
-    /// Steps until `condition` holds. Panics with the last events if that takes longer than `limit` of virtual time.
+    /// Steps until `condition` holds. Panics with the last events if that takes longer than `limit`
+    /// of virtual time.
     pub fn run_until(
         &mut self,
         limit: Duration,
@@ -903,8 +920,8 @@ impl World {
                         },
                     bytes,
                 } => {
-                    // A resumed broker that still works through held inputs may not have seen yet that this connection
-                    // closed.
+                    // A resumed broker that still works through held inputs may not have seen yet
+                    // that this connection closed.
                     let ended = node.held.contains(&Input::Closed(Conn::Peer {
                         broker: to,
                         lane,

@@ -4,7 +4,8 @@ use super::World;
 use crate::node::Node;
 
 impl World {
-    /// From now on the brokers sleep while all are idle and none is paused or cut off, as their hosts in workers let them.
+    /// From now on the brokers sleep while all are idle and none is paused or cut off, as their
+    /// hosts in workers let them.
     pub fn let_sleep(&mut self) {
         self.lets_sleep = true;
     }

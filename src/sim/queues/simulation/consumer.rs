@@ -1,5 +1,6 @@
-//! A client that reads one queue. Each of its channels does so in another way: with a prefetch, with gets or without acks, and in
-//! transactions or not. It acknowledges, requeues and rejects in any order, closes its channel, and crashes.
+//! A client that reads one queue. Each of its channels does so in another way: with a prefetch,
+//! with gets or without acks, and in transactions or not. It acknowledges, requeues and rejects in
+//! any order, closes its channel, and crashes.
 
 use std::collections::BTreeMap;
 

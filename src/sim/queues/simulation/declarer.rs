@@ -1,5 +1,5 @@
-//! A client that declares the layout, and then declares, binds, purges and deletes a spare queue. That queue shares the messages of
-//! the fanout exchange, and nobody reads it.
+//! A client that declares the layout, and then declares, binds, purges and deletes a spare queue.
+//! That queue shares the messages of the fanout exchange, and nobody reads it.
 
 use tabmq_amqp::method::Method;
 use tabmq_queues::Table;
@@ -17,7 +17,8 @@ pub(super) struct Declarer {
     has_declared: bool,
     /// Whether the spare queue exists; `None` if the last change has had no reply.
     exists: Option<bool>,
-    /// True while a change that has had no reply may still be committed. A server that starts on a full disk has not fenced it.
+    /// True while a change that has had no reply may still be committed. A server that starts on a
+    /// full disk has not fenced it.
     may_change_late: bool,
     /// True while the reply to a passive declare is due.
     is_checking: bool,

@@ -20,10 +20,12 @@ pub(super) struct QueueFault {
 pub(super) enum Kind {
     /// The server's process ends. Another starts when the fault is over.
     Kill,
-    /// The server is asked to stop. Another starts when the fault is over, whether it has stopped or not.
+    /// The server is asked to stop. Another starts when the fault is over, whether it has stopped
+    /// or not.
     ShutDown,
     Pause,
-    /// Another server starts, and the first keeps its clients. If that is paused, it resumes when the fault is over.
+    /// Another server starts, and the first keeps its clients. If that is paused, it resumes when
+    /// the fault is over.
     Double {
         is_paused: bool,
     },

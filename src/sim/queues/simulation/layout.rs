@@ -75,8 +75,8 @@ impl Queue {
         self.origin.is_none() && !self.has_source
     }
 
-    /// True if no other client holds or takes its messages. Only the server knows whether it has seen the end of this client's last
-    /// connection.
+    /// True if no other client holds or takes its messages. Only the server knows whether it has
+    /// seen the end of this client's last connection.
     pub(super) fn has_one_reader(&self, host: &Host, server: ServerId) -> bool {
         let view = host
             .server(server)
@@ -140,7 +140,8 @@ impl Layout {
         Self { queues }
     }
 
-    /// Gives most durable queues a receiver of AMQP 1.0. It may replace a consumer, except in the first queue, so that one is left.
+    /// Gives most durable queues a receiver of AMQP 1.0. It may replace a consumer, except in the
+    /// first queue, so that one is left.
     pub(super) fn add_receivers(&mut self, rng: &mut Rng) {
         for (at, queue) in self.queues.iter_mut().enumerate() {
             queue.has_receiver = queue.kind != Kind::Transient && !one_in(rng, 3);

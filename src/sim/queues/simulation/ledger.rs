@@ -1,4 +1,5 @@
-//! What the clients of a run have sent and seen. A publish without a confirm is unknown, never absent.
+//! What the clients of a run have sent and seen. A publish without a confirm is unknown, never
+//! absent.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -142,7 +143,8 @@ pub(super) struct Ledger {
     pub(super) entries: BTreeMap<(usize, Number), Entry>,
     /// When each server has first reported that it runs.
     pub(super) ran_at: BTreeMap<ServerId, Instant>,
-    /// The servers that have loaded without a fence, which a full disk refused, while an earlier one could still write.
+    /// The servers that have loaded without a fence, which a full disk refused, while an earlier
+    /// one could still write.
     pub(super) unfenced: BTreeSet<ServerId>,
     /// The servers that have been blocked.
     pub(super) blocked: BTreeSet<ServerId>,
@@ -181,7 +183,8 @@ impl Ledger {
         }
     }
 
-    /// True if a delay or a time to live of a message that was sent at `since` can be over by the wall clock.
+    /// True if a delay or a time to live of a message that was sent at `since` can be over by the
+    /// wall clock.
     pub(super) fn may_be_over(&self, since: Instant, ms: u64) -> bool {
         self.wall_clock.most_passed(since, self.now) >= Duration::from_millis(ms)
     }

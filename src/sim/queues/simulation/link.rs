@@ -9,7 +9,8 @@ use super::invariants::Judge;
 use super::layout::pick;
 use crate::{AmqpClient, CHANNEL, Host, Login, Received, ServerId};
 
-/// A client that has sent nothing for so long sends a heartbeat. The interval of the connection is 1 s.
+/// A client that has sent nothing for so long sends a heartbeat. The interval of the connection is
+/// 1 s.
 pub(super) const BEAT: Duration = Duration::from_millis(400);
 
 /// A server closes the connection of a client that is silent for so long.

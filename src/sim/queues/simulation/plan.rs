@@ -6,7 +6,8 @@ use tabmq_sim::ComputerFault;
 use super::fault::{self, QueueFault};
 use super::layout::{Layout, one_in, pick};
 
-/// See the file's head. Its faults are numbered: first those of the cluster, then its own, then those of the computer.
+/// See the file's head. Its faults are numbered: first those of the cluster, then its own, then
+/// those of the computer.
 #[derive(Debug, Clone)]
 pub struct Plan {
     /// The brokers and their faults, as in Kafka's run with this seed.
@@ -17,7 +18,8 @@ pub struct Plan {
     pub(super) cache_bytes: usize,
     /// How many messages are larger than a record of the journal.
     pub(super) large_bodies: u64,
-    /// The size of the larger of the other bodies. With kilobytes, the server writes old records again.
+    /// The size of the larger of the other bodies. With kilobytes, the server writes old records
+    /// again.
     pub(super) body_bytes: u64,
     /// True if the journal has tiny segments, so that it is compacted.
     pub(super) compacts: bool,
@@ -84,7 +86,8 @@ impl Plan {
         }
     }
 
-    /// Half of the seeds have clients of AMQP 1.0. Those that tests name for a rare situation are among the others.
+    /// Half of the seeds have clients of AMQP 1.0. Those that tests name for a rare situation are
+    /// among the others.
     pub(super) fn has_amqp1(&self) -> bool {
         self.seed() % 4 < 2
     }

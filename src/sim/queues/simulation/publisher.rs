@@ -64,7 +64,8 @@ impl Publisher {
         } else {
             0
         };
-        // A refusal would end a transaction with an error, and nobody would hear of it after a delay.
+        // A refusal would end a transaction with an error, and nobody would hear of it after a
+        // delay.
         let takes = |queue: &Queue| {
             queue.is_target()
                 && !(queue.may_refuse() && (transaction.is_some() || delay_ms > 0))
@@ -87,7 +88,8 @@ impl Publisher {
         let may_expire = exchange != FANOUT && layout.queues[queues[0]].ttl_ms.is_some();
         let properties = Properties {
             headers: Some(headers),
-            // A delayed exchange stores each message, and may release one again that is transient in its queue.
+            // A delayed exchange stores each message, and may release one again that is transient
+            // in its queue.
             delivery_mode: Some(if delay_ms == 0 && one_in(rng, 6) {
                 1
             } else {

@@ -1,5 +1,6 @@
-//! One run: starts a cluster, a queue server and its clients, lets the faults happen, and then expects everything to recover and
-//! each queue to be emptied. Kafka's invariants are checked after every step, and those of queues whenever a client sees something.
+//! One run: starts a cluster, a queue server and its clients, lets the faults happen, and then
+//! expects everything to recover and each queue to be emptied. Kafka's invariants are checked after
+//! every step, and those of queues whenever a client sees something.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -46,7 +47,8 @@ pub struct Outcome {
     pub trace: Vec<String>,
 }
 
-/// Runs a plan to its end, or to the first violation, of which the outcome has the trace. A panic is a violation as well.
+/// Runs a plan to its end, or to the first violation, of which the outcome has the trace. A panic
+/// is a violation as well.
 pub fn run(plan: &Plan) -> Outcome {
     let outcome = run_and_trace(plan, false);
     if outcome.violation.is_some() {
@@ -223,7 +225,8 @@ impl<'a> Run<'a> {
         })
     }
 
-    /// Expects confirms at the date that the faults have left. Then the computer sleeps until all delays are nearly over.
+    /// Expects confirms at the date that the faults have left. Then the computer sleeps until all
+    /// delays are nearly over.
     fn sleep_until_due(&mut self) -> Checked {
         let long_delay_ms = std::mem::take(&mut self.workload.judge.ledger.long_delay_ms);
         if long_delay_ms == 0 {
@@ -272,8 +275,9 @@ impl<'a> Run<'a> {
         })
     }
 
-    /// On a full disk, a server trims messages whose removal it can't store. If the trim takes effect after the next server has
-    /// loaded them, that one rightly has more than the journal. `confirmed_kept` still asks for the reason of each removal.
+    /// On a full disk, a server trims messages whose removal it can't store. If the trim takes
+    /// effect after the next server has loaded them, that one rightly has more than the journal.
+    /// `confirmed_kept` still asks for the reason of each removal.
     fn was_trimmed_by_predecessor(&self) -> bool {
         let start =
             kafka::committed(&self.world, &journal()).map_or(0, |(offsets, _)| offsets.start.0);

@@ -1,4 +1,5 @@
-//! Starts and ends the queue servers of a run, as its faults say, and replaces one that has ended by itself.
+//! Starts and ends the queue servers of a run, as its faults say, and replaces one that has ended
+//! by itself.
 
 use std::collections::BTreeMap;
 
@@ -157,8 +158,8 @@ impl Servers {
     }
 }
 
-/// Starts a server. One that has not yet run is killed first: it might fence the new one, and the invariants take the servers'
-/// numbers for their order.
+/// Starts a server. One that has not yet run is killed first: it might fence the new one, and the
+/// invariants take the servers' numbers for their order.
 pub(super) fn start(world: &mut World, host: &mut Host, judge: &mut Judge) {
     if !judge.ledger.ran_at.contains_key(&host.newest()) {
         kill(world, host, judge);

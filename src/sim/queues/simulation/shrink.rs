@@ -18,7 +18,8 @@ pub struct Failure {
     pub trace_lines: usize,
 }
 
-/// Removes one of the faults in `kept` after another, as long as a violation of the same invariant remains.
+/// Removes one of the faults in `kept` after another, as long as a violation of the same invariant
+/// remains.
 pub fn shrink(plan: &Plan, mut kept: Vec<usize>, mut outcome: Outcome) -> Failure {
     let invariant = |outcome: &Outcome| {
         outcome

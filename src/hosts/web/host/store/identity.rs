@@ -1,5 +1,6 @@
-//! Ties a broker's folder to its cluster and broker id, like Kafka's `meta.properties`. A broker that opened another one's
-//! folder would delete the logs that are not its own, or mix the metadata of two clusters.
+//! Ties a broker's folder to its cluster and broker id, like Kafka's `meta.properties`. A broker
+//! that opened another one's folder would delete the logs that are not its own, or mix the metadata
+//! of two clusters.
 
 use bytes::Bytes;
 use wasm_bindgen::JsValue;
@@ -12,7 +13,8 @@ use crate::args::field;
 /// Its value is the text `broker ID of cluster ID`.
 const KEY: &str = "identity";
 
-/// Fails if the folder is another broker's. Returns the write that marks a folder without an identity as this broker's.
+/// Fails if the folder is another broker's. Returns the write that marks a folder without an
+/// identity as this broker's.
 pub fn check(config: &JsValue, opened: &Opened) -> Result<Option<IoOp>, IoError> {
     let broker: i32 = field(config, "nodeId").unwrap_or_default();
     let cluster: String = field(config, "clusterId").unwrap_or_default();

@@ -1,5 +1,5 @@
-//! Checks the metadata of a quorum's only voter. With a part of it missing, the broker would forget topics, and then delete
-//! their records.
+//! Checks the metadata of a quorum's only voter. With a part of it missing, the broker would forget
+//! topics, and then delete their records.
 
 use bytes::Bytes;
 
@@ -29,7 +29,8 @@ impl StoredMetadata {
         }
     }
 
-    /// True if the log has a fault, or has never heard of a stored topic. Only the latter shows that its last rows are lost.
+    /// True if the log has a fault, or has never heard of a stored topic. Only the latter shows
+    /// that its last rows are lost.
     pub fn is_damaged(&self, opened: &Opened) -> bool {
         let topics = opened
             .logs

@@ -28,8 +28,8 @@ pub(super) struct Append {
     pub taken: usize,
     /// Batches that are not acknowledged yet, in order.
     pub sent: VecDeque<Sent>,
-    /// 1 until the first batch is acknowledged. A leader lets a new producer begin with any sequence number, so it could
-    /// refuse the first batch and take the second.
+    /// 1 until the first batch is acknowledged. A leader lets a new producer begin with any
+    /// sequence number, so it could refuse the first batch and take the second.
     pub in_flight_max: usize,
     /// True after a failure, until every request in flight is answered.
     pub recovering: bool,
@@ -116,7 +116,8 @@ impl BatchClient {
                 .with_acks(-1)
                 .with_timeout_ms(self.request_timeout.as_millis() as i32)
                 .with_topic_data(vec![topic]);
-            // The broker answers within its own timeout; this longer one is for a broker that does not answer at all.
+            // The broker answers within its own timeout; this longer one is for a broker that does
+            // not answer at all.
             let timeout = self.request_timeout + Duration::from_millis(500);
             let version_max = self.identity.produce_version();
             let tag = self.net.send(
@@ -172,7 +173,8 @@ impl Append {
     }
 }
 
-/// The base offset of an acknowledged batch; `None` for a duplicate whose offset the broker has forgotten.
+/// The base offset of an acknowledged batch; `None` for a duplicate whose offset the broker has
+/// forgotten.
 fn produced(body: &Response, partition: i32) -> Result<Option<Offset>, ClientError> {
     let Response::Produce(ProduceResponse { responses, .. }) = body else {
         return Err(ClientError::from(&NetError::Undecodable));

@@ -1,13 +1,14 @@
 //! The client that reads and writes whole record batches.
 //!
-//! A read is one `Fetch` of one partition, after a `ListOffsets` if it begins at the log start offset. An append sends
-//! the batches in order, at most five in flight, under the copier's own producer id. The batches' own sequence numbers
-//! belong to another producer, and without sequence numbers a retry after a lost response would write a batch twice. A
-//! compacted batch that no leader accepts is sent as a new batch of the same records. After a failure the copier first
+//! A read is one `Fetch` of one partition, after a `ListOffsets` if it begins at the log start
+//! offset. An append sends the batches in order, at most five in flight, under the copier's own
+//! producer id. The batches' own sequence numbers belong to another producer, and without sequence
+//! numbers a retry after a lost response would write a batch twice. A compacted batch that no
+//! leader accepts is sent as a new batch of the same records. After a failure the copier first
 //! waits for all responses, then sends the unacknowledged batches again.
 //!
-//! A copier with a transactional id writes in a transaction, from its first append until `End` or `Commit`, unless
-//! `Init` says otherwise.
+//! A copier with a transactional id writes in a transaction, from its first append until `End` or
+//! `Commit`, unless `Init` says otherwise.
 
 mod append;
 mod read;
@@ -408,7 +409,8 @@ impl BatchClient {
         match fatal.map_or_else(|| task.take_result(tag, result), Err) {
             // The read has found its start.
             Ok(Progress::None) if tag.api == ApiKey::ListOffsets => {}
-            // Nothing to read yet. The pause keeps a broker that answers at once from being asked in a tight loop.
+            // Nothing to read yet. The pause keeps a broker that answers at once from being asked
+            // in a tight loop.
             Ok(Progress::None) => task.retry_at = task.retry_at.max(now + MOMENT),
             Ok(Progress::Some) if task.deadline <= now && self.identity.numbers_by_offset => {}
             Ok(Progress::Some) => {

@@ -1,15 +1,18 @@
-//! What a producer must remember with the classic protocol (KIP-98), where brokers before Kafka 3.6 check little.
+//! What a producer must remember with the classic protocol (KIP-98), where brokers before Kafka 3.6
+//! check little.
 //!
-//! The coordinator ends a transaction only in the partitions and groups that were added to it. A write anywhere else
-//! stays open for good, and so does one that arrives after the end. Consumers of committed records stop there. So:
+//! The coordinator ends a transaction only in the partitions and groups that were added to it. A
+//! write anywhere else stays open for good, and so does one that arrives after the end. Consumers
+//! of committed records stop there. So:
 //!
 //! - Nothing is written to a participant before the coordinator has confirmed that it is added.
-//! - After a failure, or a request without a response, the next transaction has a new epoch. That restarts the sequence
-//!   numbers, and the coordinator refuses the stray request.
-//! - If a write may still arrive, EndTxn is not enough, because its markers have the write's epoch. The producer *holds*
-//!   the participant: it adds it again, which proves that a transaction is open and still its own. Then InitProducerId
-//!   makes the coordinator abort that transaction with the next epoch, and the participant refuses the write. No
-//!   producer ever gets that epoch, so the request can name it as the producer's own.
+//! - After a failure, or a request without a response, the next transaction has a new epoch. That
+//!   restarts the sequence numbers, and the coordinator refuses the stray request.
+//! - If a write may still arrive, EndTxn is not enough, because its markers have the write's epoch.
+//!   The producer *holds* the participant: it adds it again, which proves that a transaction is
+//!   open and still its own. Then InitProducerId makes the coordinator abort that transaction with
+//!   the next epoch, and the participant refuses the write. No producer ever gets that epoch, so
+//!   the request can name it as the producer's own.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_protocol::messages::GroupId;
@@ -69,7 +72,8 @@ impl Classic {
         self.late.first().cloned()
     }
 
-    /// The coordinator has added the participant again. `has_all`: to the transaction that has the others, too.
+    /// The coordinator has added the participant again. `has_all`: to the transaction that has the
+    /// others, too.
     pub fn held(&mut self, participant: &Participant, has_all: bool) {
         self.is_held = true;
         self.late.retain(|late| !has_all && late != participant);

@@ -1,14 +1,15 @@
-//! Transactions of a producer (KIP-98, KIP-890): what it sends between `Begin` and `End` becomes visible as a whole, or not
-//! at all. Offsets that it sends for a consumer group are committed with the records.
+//! Transactions of a producer (KIP-98, KIP-890): what it sends between `Begin` and `End` becomes
+//! visible as a whole, or not at all. Offsets that it sends for a consumer group are committed with
+//! the records.
 //!
 //! ```text
 //! New ──► Ready ──► Open ──► Ready ...
 //!                     └────► Renewing ──► Ready ...
 //! ```
 //!
-//! `New`: the transaction coordinator has not given a producer id yet. `Renewing`: the outcome is decided, and the producer
-//! gets a new epoch (KIP-360), because the cluster wants another protocol or `classic` needs one. This file has the calls,
-//! and `steps` the requests.
+//! `New`: the transaction coordinator has not given a producer id yet. `Renewing`: the outcome is
+//! decided, and the producer gets a new epoch (KIP-360), because the cluster wants another protocol
+//! or `classic` needs one. This file has the calls, and `steps` the requests.
 
 mod classic;
 mod steps;
@@ -30,7 +31,8 @@ use classic::{Classic, Participant};
 /// The settings of a transactional producer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TransactionalOptions {
-    /// `transactional.id`: a new producer with the same id fences the last one, and aborts its open transaction.
+    /// `transactional.id`: a new producer with the same id fences the last one, and aborts its open
+    /// transaction.
     pub id: String,
     /// `transaction.timeout.ms`: the coordinator aborts a transaction that takes longer.
     pub timeout: Duration,
@@ -87,7 +89,8 @@ pub(super) struct Transactions {
     ending: Option<(CallId, bool, Instant)>,
     /// True if the coordinator may know of the open transaction.
     has_content: bool,
-    /// True once EndTxn was sent. It may take effect at any moment, even after the call has timed out.
+    /// True once EndTxn was sent. It may take effect at any moment, even after the call has timed
+    /// out.
     is_sealed: bool,
     /// Why the open transaction can only be aborted.
     failed: Option<ClientError>,

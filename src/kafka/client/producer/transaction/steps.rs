@@ -115,7 +115,8 @@ impl Producer {
                     self.transaction_ended();
                     return None;
                 }
-                // After an EndTxn without an answer, only another one tells how the transaction has ended.
+                // After an EndTxn without an answer, only another one tells how the transaction has
+                // ended.
                 let late = late.filter(|_| !commit && !txns.is_sealed);
                 if late.is_some() {
                     txns.failed.get_or_insert_with(aborted);
@@ -314,8 +315,8 @@ impl Producer {
         self.reset = false;
     }
 
-    /// The outcome is decided. A new epoch is asked for at once: later, the request could abort the transaction of a
-    /// newer producer with this id.
+    /// The outcome is decided. A new epoch is asked for at once: later, the request could abort the
+    /// transaction of a newer producer with this id.
     fn transaction_ended(&mut self) {
         let Some(txns) = self
             .transactions
@@ -376,7 +377,8 @@ impl Producer {
             || txns
                 .group()
                 .is_some_and(|one| asked == Asked::Add(vec![one]));
-        // An abort must not wait for offsets that may never be accepted, or for a topic that is gone.
+        // An abort must not wait for offsets that may never be accepted, or for a topic that is
+        // gone.
         let needless = (of_offsets && matches!(txns.ending, Some((_, false, _))))
             || (is_unknown && matches!(asked, Asked::Hold(_)));
         if !needless && error.is_retriable() {
@@ -394,11 +396,13 @@ impl Producer {
                 txns.fail(&failure);
                 self.answer_end(Some(failure));
             }
-            // The coordinator has ended the transaction differently: it took too long, or another producer has the id.
+            // The coordinator has ended the transaction differently: it took too long, or another
+            // producer has the id.
             Asked::End => txns.fenced = Some(failure),
             Asked::Init if txns.phase == Phase::Renewing => txns.fenced = Some(failure),
             Asked::Init | Asked::Hold(_) => {
-                // Unless the producer is fenced, another attempt may do better, for example with another timeout.
+                // Unless the producer is fenced, another attempt may do better, for example with
+                // another timeout.
                 let failed = txns.failed.clone();
                 txns.fail(&failure);
                 txns.failed = failed;

@@ -1,4 +1,5 @@
-//! The way of acquired records to the host: they are decoded, get the numbers of their deliveries, and wait for a poll.
+//! The way of acquired records to the host: they are decoded, get the numbers of their deliveries,
+//! and wait for a poll.
 
 use crate::fetcher::{DECODED_BYTES_MAX, FetchedBatch, unreadable};
 use tabmq_base::time::Instant;
@@ -11,8 +12,8 @@ use super::super::unread::Unread;
 use super::Sessions;
 
 impl Sessions {
-    /// Decodes acquired records for the host, up to `DECODED_BYTES_MAX`. Those that this client can't read are released for
-    /// others. False if there were none to decode.
+    /// Decodes acquired records for the host, up to `DECODED_BYTES_MAX`. Those that this client
+    /// can't read are released for others. False if there were none to decode.
     pub fn decode(&mut self, now: Instant, out: &mut Out) -> bool {
         let had_any = self
             .sessions

@@ -51,7 +51,8 @@ pub(super) struct Sessions {
     paused: SortedMap<Partition, Instant>,
     /// The partitions to read from each broker.
     wanted: SortedMap<BrokerId, Wanted>,
-    /// The version of the metadata and the assignment for which `wanted` holds. `None` if it leaves a partition out.
+    /// The version of the metadata and the assignment for which `wanted` holds. `None` if it leaves
+    /// a partition out.
     planned: Option<(u64, Assignment)>,
     waiting: VecDeque<ShareBatch>,
     decoded: Decoded,
@@ -157,7 +158,8 @@ impl Sessions {
             .find_map(|session| session.locks.get(delivery))
     }
 
-    /// The host has finished a record. Nothing happens if its lock was lost, which the host knows already.
+    /// The host has finished a record. Nothing happens if its lock was lost, which the host knows
+    /// already.
     pub fn finish(&mut self, now: Instant, delivery: u64, outcome: Outcome) {
         let _ = self
             .sessions
@@ -356,7 +358,8 @@ impl Sessions {
                 }
                 !fails
             });
-            // A lock that was not extended has probably expired. To try again could fail the renewals of other records.
+            // A lock that was not extended has probably expired. To try again could fail the
+            // renewals of other records.
             if let Some(session) = self.sessions.get_mut(&broker) {
                 let is_lost = |place: &Place| failed.get(place) == Some(&RENEW);
                 session.locks.retain(&mut |lock| !is_lost(&lock.place));
@@ -412,8 +415,8 @@ impl Sessions {
             .push_back(ConsumerEvent::PartitionFailed(self.at(error, partition)));
     }
 
-    /// A record that comes again had lost its lock. The broker knows records only by their offsets, and would take an
-    /// acknowledgement of the earlier delivery for one of the new delivery.
+    /// A record that comes again had lost its lock. The broker knows records only by their offsets,
+    /// and would take an acknowledgement of the earlier delivery for one of the new delivery.
     fn end_earlier_deliveries(&mut self, broker: BrokerId, answer: &Answer, out: &mut Out) {
         let Some(session) = self
             .sessions
@@ -455,7 +458,8 @@ impl Sessions {
         }
     }
 
-    /// Reports records that may be delivered again although the host has finished them, or works on them.
+    /// Reports records that may be delivered again although the host has finished them, or works on
+    /// them.
     fn not_acknowledged(&self, lost: Acks, error: &ClientError, out: &mut Out) {
         let mut partitions: SortedMap<Partition, Vec<i64>> = SortedMap::new();
         // A record that was to be released is free again, as is one without a content.

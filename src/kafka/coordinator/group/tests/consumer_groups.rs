@@ -452,7 +452,8 @@ fn offsets_are_committed_by_members_with_their_epoch() {
 }
 
 fn classic(member: &str, owned: &[i32]) -> JoinGroupRequest {
-    // Version 1 of the subscription: the topics, no user data, the partitions that the member still has.
+    // Version 1 of the subscription: the topics, no user data, the partitions that the member still
+    // has.
     let mut metadata = encode_subscription(&["t".into()]).to_vec();
     metadata[1] = 1;
     let partitions = SortedMap::from([("t".into(), owned.to_vec())]);

@@ -1,5 +1,5 @@
-//! Random requests, failures and elections: nothing panics, every request gets one response, and the state in memory is
-//! that of the log.
+//! Random requests, failures and elections: nothing panics, every request gets one response, and
+//! the state in memory is that of the log.
 
 use super::super::harness::*;
 use tabmq_base::rng::Rng;

@@ -1,5 +1,5 @@
-//! Members of a consumer group come, go and miss responses, while writes fail and the coordinator moves. No partition is ever
-//! read by two members, and in the end each is read by one (KIP-848).
+//! Members of a consumer group come, go and miss responses, while writes fail and the coordinator
+//! moves. No partition is ever read by two members, and in the end each is read by one (KIP-848).
 
 use super::super::harness::*;
 use tabmq_base::rng::Rng;

@@ -12,13 +12,15 @@ use crate::sections::{Sections, header, property};
 use crate::stored;
 use crate::types::{Value, code};
 
-/// The most bytes outside a body, both as they were sent and as 0-9-1 writes them. There they must fit a frame of 128 KiB, with
-/// the headers of deaths and of `modified`.
+/// The most bytes outside a body, both as they were sent and as 0-9-1 writes them. There they must
+/// fit a frame of 128 KiB, with the headers of deaths and of `modified`.
 pub(super) const PROPERTIES_BYTES_MAX: usize = 100 << 10;
-/// The most annotations and application properties together. Tables are searched from their beginning.
+/// The most annotations and application properties together. Tables are searched from their
+/// beginning.
 pub(super) const ENTRIES_MAX: usize = 1024;
 
-/// The message, without an exchange and a routing key. A bad `x-cc` or `user-id` is an `invalid-field`.
+/// The message, without an exchange and a routing key. A bad `x-cc` or `user-id` is an
+/// `invalid-field`.
 pub fn to_queues(sections: &Sections) -> Result<Message, Error> {
     let Some(first) = sections.parts.first() else {
         return Err(Condition::DECODE_ERROR.because("message has no body"));
@@ -41,7 +43,8 @@ pub fn to_queues(sections: &Sections) -> Result<Message, Error> {
     Ok(message)
 }
 
-/// The headers for the annotations of the outcome `modified`. Those that lose their type are followed by their encoding.
+/// The headers for the annotations of the outcome `modified`. Those that lose their type are
+/// followed by their encoding.
 pub fn modified(all: &Value) -> Table {
     let mut headers = annotations(all);
     for (key, value) in all.entries() {

@@ -1,7 +1,9 @@
-//! Messages between AMQP 1.0 and the queues' one form, by the rules of RabbitMQ's `mc_amqp` and `mc_amqpl`.
+//! Messages between AMQP 1.0 and the queues' one form, by the rules of RabbitMQ's `mc_amqp` and
+//! `mc_amqpl`.
 //!
-//! A client's message gets the properties that 0-9-1 would show, for routing and for other protocols, and keeps its own bytes as
-//! `stored` describes. Only its header and its annotations are written again when it is delivered.
+//! A client's message gets the properties that 0-9-1 would show, for routing and for other
+//! protocols, and keeps its own bytes as `stored` describes. Only its header and its annotations
+//! are written again when it is delivered.
 
 mod deaths;
 mod incoming;

@@ -10,7 +10,8 @@ use crate::types::Value;
 /// The most bytes of a name or a property in the queues.
 pub(super) const SHORT_BYTES_MAX: usize = 255;
 
-/// The entries of a map whose keys and values a table can hold. Any other value gives an empty table.
+/// The entries of a map whose keys and values a table can hold. Any other value gives an empty
+/// table.
 pub fn table(map: &Value) -> Table {
     Table(
         map.entries()

@@ -1,5 +1,5 @@
-//! The filters of a source that reads a stream. As in RabbitMQ, one that is unknown or wrong is left out of the answer, and has no
-//! effect.
+//! The filters of a source that reads a stream. As in RabbitMQ, one that is unknown or wrong is
+//! left out of the answer, and has no effect.
 
 mod properties;
 mod sql;
@@ -24,7 +24,8 @@ pub struct Filters {
     pub matcher: Option<Arc<dyn MessageFilter>>,
 }
 
-/// Of two filters that exclude each other, the later one counts. SQL excludes the filters on properties.
+/// Of two filters that exclude each other, the later one counts. SQL excludes the filters on
+/// properties.
 pub fn read(filter_set: &Value) -> Filters {
     let (mut filters, mut by_properties, mut by_sql) =
         (Filters::default(), ByProperties::default(), None);

@@ -1,4 +1,5 @@
-//! The filters on properties and on application properties (AMQP Filter Expressions 1.0, section 4).
+//! The filters on properties and on application properties (AMQP Filter Expressions 1.0, section
+//! 4).
 
 use bytes::Bytes;
 use tabmq_base::time::Instant;

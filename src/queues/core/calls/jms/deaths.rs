@@ -9,7 +9,8 @@ use crate::jms::{Address, AddressKind, DEAD_LETTER_QUEUE, Notice, fields};
 use crate::{DeathReason, DeliveryId, DropReason, Message, Outcome, Queues, SessionId, Value};
 
 const CAUSE: &str = "dlqDeliveryFailureCause";
-/// The least time between two sweeps of a queue. It grows by a ms for every `SWEPT_PER_MS` messages.
+/// The least time between two sweeps of a queue. It grows by a ms for every `SWEPT_PER_MS`
+/// messages.
 const SWEEP_PAUSE: Duration = Duration::from_secs(1);
 const SWEPT_PER_MS: u64 = 32;
 

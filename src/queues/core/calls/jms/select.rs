@@ -1,4 +1,5 @@
-//! Dispatch in a queue with subscribers: the consumer whose turn it is takes the first message that it may have.
+//! Dispatch in a queue with subscribers: the consumer whose turn it is takes the first message that
+//! it may have.
 
 use tabmq_base::time::Instant;
 use tabmq_selector::Selector;

@@ -37,7 +37,8 @@ impl Queues {
         self.open_destination(to)
     }
 
-    /// False if a queue's length limit would refuse one of these sends, were they made together and none consumed meanwhile.
+    /// False if a queue's length limit would refuse one of these sends, were they made together and
+    /// none consumed meanwhile.
     pub fn has_room<'a>(&self, sends: impl Iterator<Item = (&'a Address, &'a Message)>) -> bool {
         let Some(vhost) = self.vhosts.get(self.jms.vhost()) else {
             return true;
@@ -75,7 +76,8 @@ impl Queues {
         self.jms.are_repetitions_blocked = is_blocked;
     }
 
-    /// Sends or schedules a message that has passed `check_send`. With a ticket, one `Output::Confirm` follows.
+    /// Sends or schedules a message that has passed `check_send`. With a ticket, one
+    /// `Output::Confirm` follows.
     pub fn send(
         &mut self,
         session: SessionId,
@@ -122,7 +124,8 @@ impl Queues {
         }
     }
 
-    /// Deletes the scheduled messages that are due in this time: all, or those of one job. Gives their number.
+    /// Deletes the scheduled messages that are due in this time: all, or those of one job. Gives
+    /// their number.
     pub fn unschedule(&mut self, job: Option<&[u8]>, due: impl RangeBounds<Instant>) -> usize {
         let Some(mut queue) = self.scheduler().and_then(|id| self.queues.remove(&id)) else {
             return 0;

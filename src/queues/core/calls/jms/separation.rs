@@ -1,13 +1,16 @@
-//! Gives JMS a virtual host of its own, for a host whose JMS clients need no login while all others do.
+//! Gives JMS a virtual host of its own, for a host whose JMS clients need no login while all others
+//! do.
 //!
-//! The choice is made once, after loading, and follows the stored data. So later runs find the destinations with any logins.
+//! The choice is made once, after loading, and follows the stored data. So later runs find the
+//! destinations with any logins.
 
 use crate::jms::{Address, OWN_VHOST, VHOST};
 use crate::{Queues, VhostSpec};
 
 /// For hosts and protocols. It is a trait so that the released types get no new methods.
 pub trait JmsSeparation {
-    /// Creates that virtual host, unless `/` has data of JMS or the name is taken. Call it before any client connects.
+    /// Creates that virtual host, unless `/` has data of JMS or the name is taken. Call it before
+    /// any client connects.
     fn separate_jms(&mut self);
 
     /// True if JMS reaches only a virtual host that was made for it.

@@ -13,7 +13,8 @@ use crate::{
 };
 
 impl Queues {
-    /// Adds a subscriber. From then on each delivery to this session takes one of its credit, of which it has none yet.
+    /// Adds a subscriber. From then on each delivery to this session takes one of its credit, of
+    /// which it has none yet.
     pub fn subscribe(
         &mut self,
         session: SessionId,
@@ -114,7 +115,8 @@ impl Queues {
         Some(&self.queues.get(&self.consumers.get(&consumer)?.queue)?.name)
     }
 
-    /// The deliveries that a session with subscribers may still get. Negative if it has more than it should.
+    /// The deliveries that a session with subscribers may still get. Negative if it has more than
+    /// it should.
     pub fn credit(&self, session: SessionId) -> i64 {
         self.sessions
             .get(&session)
@@ -155,7 +157,8 @@ impl Queues {
         })
     }
 
-    /// Ends a session's consumers and drops its outputs. `release` says what becomes of each delivery that it holds.
+    /// Ends a session's consumers and drops its outputs. `release` says what becomes of each
+    /// delivery that it holds.
     pub fn unsubscribe(&mut self, id: SessionId, release: &dyn Fn(DeliveryId) -> Release) {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;

@@ -5,7 +5,8 @@ use tabmq_queues::*;
 
 use crate::harness::*;
 
-/// The queue `q`, whose dead letters go to `dead`. They are read from the journal, since there is no cache.
+/// The queue `q`, whose dead letters go to `dead`. They are read from the journal, since there is
+/// no cache.
 fn with_dead(arguments: Arguments) -> Harness {
     let mut h = Harness::with_cache(0);
     h.declare("q", &dead_to("dead", arguments));

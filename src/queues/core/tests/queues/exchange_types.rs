@@ -1,4 +1,5 @@
-//! The exchange types of RabbitMQ's plugins. tests/clients/rabbitmq compares their routes with RabbitMQ's.
+//! The exchange types of RabbitMQ's plugins. tests/clients/rabbitmq compares their routes with
+//! RabbitMQ's.
 
 use tabmq_queues::*;
 

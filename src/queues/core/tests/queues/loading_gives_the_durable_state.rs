@@ -1,5 +1,6 @@
-//! Random calls, commits, reads, trims, compactions, full disks and restarts. Whatever is committed, loading it gives what memory had
-//! when those records were made. `QUEUES_SEEDS=1000` runs more seeds.
+//! Random calls, commits, reads, trims, compactions, full disks and restarts. Whatever is
+//! committed, loading it gives what memory had when those records were made. `QUEUES_SEEDS=1000`
+//! runs more seeds.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -132,7 +133,8 @@ fn list_no_topics(h: &mut Harness) {
     }
 }
 
-/// The entries of a server that has just loaded: the ready ones, and those that were rejected and are still to be routed.
+/// The entries of a server that has just loaded: the ready ones, and those that were rejected and
+/// are still to be routed.
 fn stored(loaded: &Harness) -> BTreeSet<(Name, MessageId)> {
     let ready = QUEUES.iter().flat_map(|name| {
         loaded

@@ -25,8 +25,9 @@ pub fn policy(priority: i64, definition: &str) -> Policy {
     Policy::new("^work$", "all", priority, table(&settings(definition))).unwrap()
 }
 
-/// Runs one program with these settings, and returns all that it saw, and the warnings. A setting's prefix says where it goes:
-/// `x-` or `queue:` to the queue, `exchange:`, `binding:`, `consumer:` to the second consumer, and none to a policy.
+/// Runs one program with these settings, and returns all that it saw, and the warnings. A setting's
+/// prefix says where it goes: `x-` or `queue:` to the queue, `exchange:`, `binding:`, `consumer:`
+/// to the second consumer, and none to a policy.
 fn run(list: &str) -> (String, String) {
     let list = format!(" {list}").replace(" x-", " queue:x-");
     let all = settings(&list);
@@ -123,7 +124,8 @@ fn run(list: &str) -> (String, String) {
     (seen, h.warnings().concat())
 }
 
-/// What a queue gets that is bound to the exchange now, of eight messages that differ only in a header and in their id.
+/// What a queue gets that is bound to the exchange now, of eight messages that differ only in a
+/// header and in their id.
 fn bind_late(h: &mut Harness) -> String {
     h.put(message("work", "", "early"));
     h.declare("late", &[]);
@@ -148,7 +150,8 @@ fn bind_late(h: &mut Harness) -> String {
 const QUORUM: &str = "x-queue-type=quorum";
 const STREAM: &str = "x-queue-type=stream";
 
-/// A setting, the others that it needs, and what the program sees only with it. A policy key uses its argument's row.
+/// A setting, the others that it needs, and what the program sees only with it. A policy key uses
+/// its argument's row.
 const EFFECTS: &[(&str, &str, &str)] = &[
     (STREAM, "", "Create"),
     ("x-expires=5", "", "deleted"),
@@ -235,8 +238,8 @@ fn name_of(setting: &str) -> &str {
         .unwrap()
 }
 
-/// The settings of queues, exchanges, bindings and consumers in the docs, with or without an effect. The protocols' tests have
-/// `no-local` and the arguments of JMS subscriptions.
+/// The settings of queues, exchanges, bindings and consumers in the docs, with or without an
+/// effect. The protocols' tests have `no-local` and the arguments of JMS subscriptions.
 fn documented(has_effect: bool) -> Vec<&'static str> {
     let rows = include_str!("../../../../../docs/reference/settings.md")
         .lines()

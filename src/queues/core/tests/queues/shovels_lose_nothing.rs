@@ -1,5 +1,5 @@
-//! A confirmed message passes a chain of shovels, whatever crashes, blocks, restarts and full queues come between.
-//! `QUEUES_SEEDS=1000` runs more seeds.
+//! A confirmed message passes a chain of shovels, whatever crashes, blocks, restarts and full
+//! queues come between. `QUEUES_SEEDS=1000` runs more seeds.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! The virtual host of JMS as its clients see it: what ActiveMQ's web console shows and does. All of it is for administrators.
+//! The virtual host of JMS as its clients see it: what ActiveMQ's web console shows and does. All
+//! of it is for administrators.
 
 pub mod destinations;
 pub mod messages;

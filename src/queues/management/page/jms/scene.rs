@@ -1,4 +1,5 @@
-//! The scene of `crate::page::scene` in the terms of JMS. A topic stands where an exchange does, and a selector where a key does.
+//! The scene of `crate::page::scene` in the terms of JMS. A topic stands where an exchange does,
+//! and a selector where a key does.
 
 use serde_json::{Value as Json, json};
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -22,8 +23,9 @@ pub(crate) fn get(call: &Call) -> Reply<Json> {
     Ok(jms_scene(call.queues, messages_wanted(call)?))
 }
 
-/// As `scene`, for the destinations of JMS. `exchanges` are the topics, and each binding links one to a subscription or to a queue
-/// that copies it. Subscriptions to advisories, and Kafka's topics that nobody has declared, are left out.
+/// As `scene`, for the destinations of JMS. `exchanges` are the topics, and each binding links one
+/// to a subscription or to a queue that copies it. Subscriptions to advisories, and Kafka's topics
+/// that nobody has declared, are left out.
 pub fn jms_scene(queues: &Queues, messages: usize) -> Json {
     let vhost = queues.jms_vhost();
     let (topics, links) = topics_and_links(queues);
@@ -78,7 +80,8 @@ pub fn jms_scene(queues: &Queues, messages: usize) -> Json {
     })
 }
 
-/// The messages that have left, by any way. Acks alone would miss `ack:auto`, and the difference alone those from the journal.
+/// The messages that have left, by any way. Acks alone would miss `ack:auto`, and the difference
+/// alone those from the journal.
 fn dequeued(queue: &QueueView) -> u64 {
     queue.counters.acked.max(
         queue
@@ -88,8 +91,8 @@ fn dequeued(queue: &QueueView) -> u64 {
     )
 }
 
-/// The topics with the numbers of their messages, and each pair of a topic and a queue that gets them. A pattern that fits no
-/// topic stands for itself.
+/// The topics with the numbers of their messages, and each pair of a topic and a queue that gets
+/// them. A pattern that fits no topic stands for itself.
 fn topics_and_links(queues: &Queues) -> (SortedMap<Name, u64>, SortedSet<(Name, Name)>) {
     let mut topics =
         SortedMap::from_iter(queues.topics().map(|(name, sent)| (name.clone(), *sent)));
@@ -123,7 +126,8 @@ fn topics_and_links(queues: &Queues) -> (SortedMap<Name, u64>, SortedSet<(Name, 
     (topics, links)
 }
 
-/// The topic or pattern that a binding asks for. `None` for an advisory, and for an exchange that only AMQP has.
+/// The topic or pattern that a binding asks for. `None` for an advisory, and for an exchange that
+/// only AMQP has.
 fn topic_of(exchange: &str, key: &[u8]) -> Option<Address> {
     let temporary = Address::parse(exchange, AddressKind::Topic);
     if temporary.kind == AddressKind::TempTopic {

@@ -1,4 +1,5 @@
-//! Converts between the ledger's messages, which are as 0-9-1 shows them, and the bytes of AMQP 1.0.
+//! Converts between the ledger's messages, which are as 0-9-1 shows them, and the bytes of AMQP
+//! 1.0.
 
 use bytes::Bytes;
 use tabmq_amqp1::sections::{Sections, header, property};
@@ -41,7 +42,8 @@ pub(super) fn payload(number: Number, message: &Message) -> Vec<u8> {
     payload
 }
 
-/// The bare message and the footer, if a sender of AMQP 1.0 has published it. A conversion would lose or change some of it.
+/// The bare message and the footer, if a sender of AMQP 1.0 has published it. A conversion would
+/// lose or change some of it.
 pub(super) fn bare(number: Number, message: &Message) -> Option<Vec<u8>> {
     message.properties.app_id.as_ref()?;
     let mut properties = Fields::new(code::PROPERTIES);

@@ -1,6 +1,8 @@
-//! The AMQP 1.0 clients of a run. They share the queues, the ledger and the invariants with those of 0-9-1.
+//! The AMQP 1.0 clients of a run. They share the queues, the ledger and the invariants with those
+//! of 0-9-1.
 //!
-//! - `sender` and `receiver`: what a client does with its link. `message`: its messages, as bytes and for the ledger.
+//! - `sender` and `receiver`: what a client does with its link. `message`: its messages, as bytes
+//!   and for the ledger.
 
 mod message;
 mod receiver;
@@ -29,7 +31,8 @@ const WIDE_WINDOW: u32 = 10_000;
 trait Role {
     /// True if it needs a connection.
     fn is_active(&self, phase: Phase) -> bool;
-    /// Takes a message, or a frame about its link. False if a server that runs on must not send that.
+    /// Takes a message, or a frame about its link. False if a server that runs on must not send
+    /// that.
     fn hear(
         &mut self,
         connection: &mut Connection,

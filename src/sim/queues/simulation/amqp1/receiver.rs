@@ -1,5 +1,5 @@
-//! A client that reads one queue. It raises, lowers and drains its credit, lets its session's window close, settles with each outcome
-//! in any order, and detaches.
+//! A client that reads one queue. It raises, lowers and drains its credit, lets its session's
+//! window close, settles with each outcome in any order, and detaches.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! A client that publishes within its credit, to one address or to that of each message. It aborts some transfers.
+//! A client that publishes within its credit, to one address or to that of each message. It aborts
+//! some transfers.
 
 use std::collections::BTreeMap;
 

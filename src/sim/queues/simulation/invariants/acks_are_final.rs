@@ -1,7 +1,9 @@
-//! Nothing comes back after a stored ack or reject, which a client knows of by tx.commit-ok. Nothing comes back on the server that
-//! has handled the ack. And a message whose dead letter was delivered is not in its queue for any later server.
+//! Nothing comes back after a stored ack or reject, which a client knows of by tx.commit-ok.
+//! Nothing comes back on the server that has handled the ack. And a message whose dead letter was
+//! delivered is not in its queue for any later server.
 //!
-//! A server that starts on a full disk can't fence its predecessor, and may deliver what that one still removes or dead-letters.
+//! A server that starts on a full disk can't fence its predecessor, and may deliver what that one
+//! still removes or dead-letters.
 
 use tabmq_sim::invariants::{Checked, Violation};
 

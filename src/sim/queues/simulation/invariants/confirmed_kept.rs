@@ -1,6 +1,7 @@
-//! A confirmed message is acknowledged by a consumer, dead-lettered, or dropped for a reason that its queue allows. So is a
-//! message that a consumer has seen, since a delivery waits for the commit, and so is the rest of that message's transaction.
-//! What is not durable is owed only while its server runs.
+//! A confirmed message is acknowledged by a consumer, dead-lettered, or dropped for a reason that
+//! its queue allows. So is a message that a consumer has seen, since a delivery waits for the
+//! commit, and so is the rest of that message's transaction. What is not durable is owed only while
+//! its server runs.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,6 @@
-//! A server closes no channel and no connection of a client that keeps to the protocol, unless the server ends: not when brokers
-//! fail, not for missed heartbeats after its own pause, and not while it blocks the client.
+//! A server closes no channel and no connection of a client that keeps to the protocol, unless the
+//! server ends: not when brokers fail, not for missed heartbeats after its own pause, and not while
+//! it blocks the client.
 
 use std::fmt::Debug;
 

@@ -1,5 +1,5 @@
-//! A delivered message was published to that queue, has its body and properties, and is not early: its transaction was committed,
-//! and its delay is over.
+//! A delivered message was published to that queue, has its body and properties, and is not early:
+//! its transaction was committed, and its delay is over.
 
 use tabmq_queues::{Message, Properties};
 use tabmq_sim::invariants::{Checked, Violation};

@@ -1,5 +1,5 @@
-//! No link gets more than its credit, and a drain uses up exactly that (part 2.6.7 of AMQP 1.0). A lower credit holds once the server
-//! has answered its flow, since transfers may be on their way.
+//! No link gets more than its credit, and a drain uses up exactly that (part 2.6.7 of AMQP 1.0). A
+//! lower credit holds once the server has answered its flow, since transfers may be on their way.
 
 use tabmq_sim::invariants::{Checked, Violation};
 

@@ -1,5 +1,5 @@
-//! The reason that a dead letter states is true, as far as clients can tell. Only a queue that may refuse a message causes a nack,
-//! and it does not deliver what it has refused.
+//! The reason that a dead letter states is true, as far as clients can tell. Only a queue that may
+//! refuse a message causes a nack, and it does not deliver what it has refused.
 
 use tabmq_sim::invariants::{Checked, Violation};
 

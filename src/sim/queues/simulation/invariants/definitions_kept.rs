@@ -1,5 +1,5 @@
-//! A durable queue exists from its declare-ok until its delete is sent, and is gone after its delete-ok, on that server and all
-//! later ones.
+//! A durable queue exists from its declare-ok until its delete is sent, and is gone after its
+//! delete-ok, on that server and all later ones.
 
 use tabmq_sim::invariants::{Checked, Violation};
 

@@ -1,4 +1,5 @@
-//! Once a server runs, no earlier server confirms a durable message that was published from then on.
+//! Once a server runs, no earlier server confirms a durable message that was published from then
+//! on.
 
 use tabmq_sim::invariants::{Checked, Violation};
 

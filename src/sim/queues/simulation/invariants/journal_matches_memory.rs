@@ -1,5 +1,5 @@
-//! Loading the journal gives the durable part of memory: a server that replaces one at rest has the same exchanges, bindings and
-//! queues, and the same messages in the same order.
+//! Loading the journal gives the durable part of memory: a server that replaces one at rest has the
+//! same exchanges, bindings and queues, and the same messages in the same order.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! A queue has no more ready messages than its limit. As in RabbitMQ, requeued ones may come on top. Clients can't tell those apart
-//! in a count, so this looks into the server.
+//! A queue has no more ready messages than its limit. As in RabbitMQ, requeued ones may come on
+//! top. Clients can't tell those apart in a count, so this looks into the server.
 
 use tabmq_queues::Queues;
 use tabmq_sim::invariants::{Checked, Violation};

@@ -1,4 +1,5 @@
-//! The invariants of queues, one file each. `Judge` takes what clients send and see, checks it, and writes it into the ledger.
+//! The invariants of queues, one file each. `Judge` takes what clients send and see, checks it, and
+//! writes it into the ledger.
 
 mod acks_are_final;
 mod confirmed_kept;
@@ -224,7 +225,8 @@ impl Judge {
         self.order.settled(reader, number);
     }
 
-    /// A reply shows that the server has handled these settlements; the reply to a commit, that it has stored them.
+    /// A reply shows that the server has handled these settlements; the reply to a commit, that it
+    /// has stored them.
     pub(super) fn handled(
         &mut self,
         reader: &Reader,

@@ -1,4 +1,5 @@
-//! A server lets one channel at a time hold a message of a queue. (A fenced server that does not know it yet has its own holders.)
+//! A server lets one channel at a time hold a message of a queue. (A fenced server that does not
+//! know it yet has its own holders.)
 
 use tabmq_sim::invariants::{Checked, Violation};
 

@@ -1,7 +1,8 @@
 //! The messages of one sender and priority reach a channel in the order of their publishes.
 //!
-//! With other readers, that holds for messages that are not redelivered. A reader that is alone on a classic queue can tell more:
-//! the order survives closed channels and restarts, a requeued message gets its place back, and a higher priority goes first.
+//! With other readers, that holds for messages that are not redelivered. A reader that is alone on
+//! a classic queue can tell more: the order survives closed channels and restarts, a requeued
+//! message gets its place back, and a higher priority goes first.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +22,8 @@ struct Channel {
     known: BTreeSet<Number>,
     latest: BTreeMap<(Sender, u8), Number>,
     lowest_rank: Option<u8>,
-    /// Messages that were settled and have not come again, with the length of `log` when they were known to be ready.
+    /// Messages that were settled and have not come again, with the length of `log` when they were
+    /// known to be ready.
     returned: BTreeMap<Number, Option<usize>>,
 }
 
@@ -82,7 +84,8 @@ impl OrderHolds {
             }
             let was_waiting =
                 matches!(published.fate, Fate::Confirmed(at) if at < reader.opened_at);
-            // On a full disk, a transient message can stand behind one of its priority that is not stored. Lower ones go on.
+            // On a full disk, a transient message can stand behind one of its priority that is not
+            // stored. Lower ones go on.
             let may_be_held_up = published.message.properties.delivery_mode != Some(2)
                 && ledger.blocked.contains(&reader.server);
             if is_strict

@@ -1,5 +1,5 @@
-//! A consumer never has more unacknowledged messages than its prefetch. It counts an ack when it sends it, which is before the
-//! server does.
+//! A consumer never has more unacknowledged messages than its prefetch. It counts an ack when it
+//! sends it, which is before the server does.
 
 use tabmq_sim::invariants::{Checked, Violation};
 

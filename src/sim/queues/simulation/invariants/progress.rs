@@ -1,5 +1,6 @@
-//! After the last fault one server runs, commits what it has, and lets consumers empty each queue. The functions here return what
-//! is still missing; `run` sets the virtual time within which nothing may be missing.
+//! After the last fault one server runs, commits what it has, and lets consumers empty each queue.
+//! The functions here return what is still missing; `run` sets the virtual time within which
+//! nothing may be missing.
 
 use tabmq_queue_server::State;
 use tabmq_queues::Queues;

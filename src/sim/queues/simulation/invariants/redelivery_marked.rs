@@ -1,5 +1,5 @@
-//! A message that is not marked as redelivered was never delivered before, by this server or an earlier one. So a queue also has
-//! each message, and each record of its Kafka topic, only once.
+//! A message that is not marked as redelivered was never delivered before, by this server or an
+//! earlier one. So a queue also has each message, and each record of its Kafka topic, only once.
 
 use tabmq_sim::invariants::{Checked, Violation};
 

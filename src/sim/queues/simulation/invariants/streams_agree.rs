@@ -1,4 +1,5 @@
-//! A stream has each message once, at an offset that all its readers agree on, and a channel gets rising offsets.
+//! A stream has each message once, at an offset that all its readers agree on, and a channel gets
+//! rising offsets.
 
 use std::collections::BTreeMap;
 

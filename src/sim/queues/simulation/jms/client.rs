@@ -1,4 +1,5 @@
-//! A producer or a consumer. It connects again when it has lost its connection, and now and then its process ends.
+//! A producer or a consumer. It connects again when it has lost its connection, and now and then
+//! its process ends.
 
 use std::collections::VecDeque;
 

@@ -1,4 +1,5 @@
-//! What the clients have sent and seen, and the rules for it. A rule that AMQP 0-9-1 has too has the same name.
+//! What the clients have sent and seen, and the rules for it. A rule that AMQP 0-9-1 has too has
+//! the same name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -214,8 +215,8 @@ impl Ledger {
         self.owners.retain(|_, owner| *owner != socket);
     }
 
-    /// What was confirmed or seen, and the rest of its transaction, has reached each of its places, and has left them by an ack, by
-    /// a transaction with a result, or as a dead letter.
+    /// What was confirmed or seen, and the rest of its transaction, has reached each of its places,
+    /// and has left them by an ack, by a transaction with a result, or as a dead letter.
     pub(super) fn at_the_end(&self) -> Checked {
         let seen = BTreeSet::from_iter(self.entries.keys().map(|(_, number, _)| *number));
         let committed = BTreeSet::from_iter(

@@ -1,7 +1,8 @@
-//! ActiveMQ's clients in a run. They share the servers and the faults with RabbitMQ's, and have destinations of their own.
+//! ActiveMQ's clients in a run. They share the servers and the faults with RabbitMQ's, and have
+//! destinations of their own.
 //!
-//! - `layout`: the destinations and their consumers. `client`: what a producer or a consumer does. `ledger`: what they have sent and
-//!   seen, and the rules for that. `wire`: STOMP or AMQP 1.0.
+//! - `layout`: the destinations and their consumers. `client`: what a producer or a consumer does.
+//!   `ledger`: what they have sent and seen, and the rules for that. `wire`: STOMP or AMQP 1.0.
 
 mod client;
 mod layout;

@@ -1,4 +1,5 @@
-//! What a client speaks. One of AMQP 1.0 takes and gives STOMP's frames too, so that both have one script and one ledger.
+//! What a client speaks. One of AMQP 1.0 takes and gives STOMP's frames too, so that both have one
+//! script and one ledger.
 
 use std::collections::VecDeque;
 
@@ -46,13 +47,15 @@ impl Wire {
     }
 }
 
-/// A producer, or a consumer of a queue, in ActiveMQ's dialect. It has no transactions or schedules, and no receipt for an ack.
+/// A producer, or a consumer of a queue, in ActiveMQ's dialect. It has no transactions or
+/// schedules, and no receipt for an ack.
 pub(super) struct Translator {
     client: Amqp1Client,
     delivery_count: u32,
     /// The delivery count at which the link's credit ends.
     limit: u32,
-    /// The credit for what a consumer has settled since its last bytes, and for what these have settled. It gives that a step later.
+    /// The credit for what a consumer has settled since its last bytes, and for what these have
+    /// settled. It gives that a step later.
     earned: u32,
     due: u32,
     /// The messages that wait for credit.

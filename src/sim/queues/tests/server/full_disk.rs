@@ -12,7 +12,8 @@ const BACKLOG: u64 = 1000;
 fn with_backlog(seed: u64, brokers: i32) -> (Harness, SocketId) {
     let mut h = Harness::new(seed, brokers);
     let socket = publisher(&mut h);
-    // After a failed write a broker writes its last batch again. The simulator's reserve holds only a small one.
+    // After a failed write a broker writes its last batch again. The simulator's reserve holds only
+    // a small one.
     for numbers in [0..BACKLOG - 1, BACKLOG - 1..BACKLOG] {
         publish(&mut h, socket, numbers.clone(), 10_000);
         assert!(h.confirmed(socket, numbers.end));
@@ -146,7 +147,8 @@ fn a_successor_applies_the_acks_that_its_predecessor_stores_on_a_full_disk() {
 
 const QUOTA: usize = 6_000_000;
 
-/// Publishes until the disks are full: to `old` the numbers that `is_old`, and the others to `q`. Returns the number of publishes.
+/// Publishes until the disks are full: to `old` the numbers that `is_old`, and the others to `q`.
+/// Returns the number of publishes.
 fn fill(h: &mut Harness, size: usize, is_old: fn(u64) -> bool) -> (SocketId, u64) {
     let (server, socket) = (h.host.newest(), publisher(h));
     h.call(socket, declare_queue("old", Table::default()));

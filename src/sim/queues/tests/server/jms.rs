@@ -1,4 +1,5 @@
-//! What JMS needs of the journal and the clock. tests/clients/activemq compares its behaviour with ActiveMQ's.
+//! What JMS needs of the journal and the clock. tests/clients/activemq compares its behaviour with
+//! ActiveMQ's.
 
 use tabmq_base::time::Duration;
 use tabmq_queue_sim::{Harness, methods};

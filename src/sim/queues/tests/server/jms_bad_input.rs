@@ -1,4 +1,5 @@
-//! Bad input over STOMP and OpenWire gets an error at its limit. What came before it is stored, and other connections go on.
+//! Bad input over STOMP and OpenWire gets an error at its limit. What came before it is stored, and
+//! other connections go on.
 
 use std::io::Write;
 

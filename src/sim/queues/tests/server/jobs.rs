@@ -1,4 +1,5 @@
-//! What jobs and a test's clock cost. Nothing has a latency here, so the time only moves while somebody waits for a timer.
+//! What jobs and a test's clock cost. Nothing has a latency here, so the time only moves while
+//! somebody waits for a timer.
 
 use bytes::{Buf, BufMut};
 use serde_json::{Value, json};

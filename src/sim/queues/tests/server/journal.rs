@@ -268,7 +268,8 @@ fn no_ack_is_lost_when_compaction_overtakes_a_load() {
         &[("cleanup.policy", "delete"), ("segment.bytes", "1048576")],
     );
     let socket = publisher(&mut h);
-    // The first message stays, so that nothing is trimmed. The acks are beyond the first Fetch of a load.
+    // The first message stays, so that nothing is trimmed. The acks are beyond the first Fetch of a
+    // load.
     publish(&mut h, socket, 0..600, 10_000);
     assert!(h.confirmed(socket, 600));
     h.get(socket, "q", false).unwrap();

@@ -1,4 +1,5 @@
-//! What a migration reads of a journal is what the server has written, and a server serves no journal that is half moved.
+//! What a migration reads of a journal is what the server has written, and a server serves no
+//! journal that is half moved.
 
 use bytes::Bytes;
 use tabmq_client::ProducerRecord;

@@ -47,7 +47,8 @@ fn reason(h: &Harness, id: ServerId) -> String {
         .to_owned()
 }
 
-/// Waits until one of the standbys runs, and leads new clients to it. Also returns the time that it took.
+/// Waits until one of the standbys runs, and leads new clients to it. Also returns the time that it
+/// took.
 fn takeover(h: &mut Harness, standbys: &[ServerId]) -> (ServerId, Duration) {
     let began = h.world.now();
     let id = h.wait_for("a takeover", |h| {

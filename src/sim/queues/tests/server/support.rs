@@ -133,7 +133,8 @@ pub fn set_quotas(h: &mut Harness, brokers: &[BrokerId], bytes: usize) {
         .for_each(|id| h.world.storage_mut(*id).unwrap().set_quota(bytes, 2 << 20));
 }
 
-/// The status of the health check, `mem_alarm`, `disk_free_alarm`, and the states of the connections.
+/// The status of the health check, `mem_alarm`, `disk_free_alarm`, and the states of the
+/// connections.
 pub fn health(h: &mut Harness) -> String {
     let (status, node) = (
         h.api("GET", "/api/health/checks/alarms", "").0,
