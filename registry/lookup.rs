@@ -130,7 +130,8 @@ pub fn show_text(state: &State, request: &Request, version: &Version) -> Outcome
 }
 
 pub fn schemas(state: &State, request: &Request) -> Outcome {
-    let (with_deleted, latest_only) = (request.flag("deleted"), request.flag("latestOnly"));
+    let with_deleted = request.flag("deleted");
+    let latest_only = request.flag("latestOnly");
     let versions = state
         .subjects(request.subject_prefix()?)
         .flat_map(|subject| {

@@ -22,7 +22,9 @@ const VALUE_BYTES_MAX: usize = 1_000_000;
 
 pub fn register(state: &State, request: &Request, subject: &str) -> Outcome {
     let candidate = Candidate::new(state, request, subject)?;
-    let (id, number, warnings) = (candidate.id, candidate.number, candidate.parsed.warnings());
+    let id = candidate.id;
+    let number = candidate.number;
+    let warnings = candidate.parsed.warnings();
     let is_asked_for = |known: &Stored| {
         id.is_none_or(|id| id == known.id)
             && number.is_none_or(|number| number == known.version)
@@ -223,7 +225,8 @@ impl<'a> Candidate<'a> {
     }
 
     fn has_references(&self, version: &Version, in_any_order: bool) -> bool {
-        let (ours, theirs) = (self.sent.references(), version.stored.references());
+        let ours = self.sent.references();
+        let theirs = version.stored.references();
         ours == theirs || (in_any_order && BTreeSet::from_iter(ours) == BTreeSet::from_iter(theirs))
     }
 

@@ -144,7 +144,8 @@ impl Setting {
 }
 
 pub fn put_config(state: &State, request: &Request, subject: Option<&str>) -> Outcome {
-    let (mut level, mut normalize) = (None, None);
+    let mut level = None;
+    let mut normalize = None;
     for (name, value) in request.json::<Fields>()? {
         match name.as_str() {
             "normalize" if value.is_boolean() => normalize = Some((name, value)),

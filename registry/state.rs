@@ -232,7 +232,8 @@ impl State {
     }
 
     fn note_spelling(&mut self, key: &Key, bytes: &[u8], has_value: bool) {
-        let (key, spelling) = (to_json(key), String::from_utf8_lossy(bytes));
+        let key = to_json(key);
+        let spelling = String::from_utf8_lossy(bytes);
         if key != spelling {
             let spellings = self.spellings.entry(key).or_default();
             if has_value {

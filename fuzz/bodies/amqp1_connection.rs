@@ -117,7 +117,8 @@ fn handshake(client: usize) -> Vec<u8> {
 }
 
 fn count(bytes: &[u8]) -> usize {
-    let (mut rest, mut count) = (Bytes::copy_from_slice(bytes), 0);
+    let mut rest = Bytes::copy_from_slice(bytes);
+    let mut count = 0;
     while !rest.is_empty() {
         if rest.starts_with(b"AMQP") {
             rest = rest.slice(frame::HEADER.len()..);
@@ -135,7 +136,8 @@ fn count(bytes: &[u8]) -> usize {
 #[rustfmt::skip]
 pub fn seeds() -> Vec<Vec<u8>> {
     let (text, symbol) = (|text: &str| Value::string(text), |text: &str| Value::symbol(text));
-    let (yes, number) = (Value::Bool(true), Value::Uint);
+    let yes = Value::Bool(true);
+    let number = Value::Uint;
     let list = |code, fields: &[(usize, Value)]| {
         let mut list = Fields::new(code);
         fields.iter().for_each(|(at, value)| list.set(*at, value.clone()));

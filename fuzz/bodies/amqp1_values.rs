@@ -19,7 +19,8 @@ pub fn run(data: &[u8]) {
 }
 
 fn value(bytes: &Bytes) {
-    let (mut reader, mut skipper) = (Reader::new(bytes), Reader::new(bytes));
+    let mut reader = Reader::new(bytes);
+    let mut skipper = Reader::new(bytes);
     let skipped = skipper.skip().map(|_| skipper.position());
     let Ok(read) = reader.value() else { return };
     assert_eq!(skipped, Ok(reader.position()));
@@ -83,7 +84,8 @@ pub fn seeds() -> Vec<Vec<u8>> {
         bytes
     };
     let mut seeds = Vec::from_iter(sections.iter().map(written));
-    let (message, mut transfer) = (seeds.concat(), Vec::new());
+    let message = seeds.concat();
+    let mut transfer = Vec::new();
     frame::write(
         &mut transfer,
         1,

@@ -36,7 +36,9 @@ pub fn run(data: &[u8]) {
 
 /// Runs the steps, and returns the number of messages that the clients got.
 pub fn deliveries(data: &[u8]) -> usize {
-    let (mut script, mut server, mut deliveries) = (Script(data), Server::new(), 0);
+    let mut script = Script(data);
+    let mut server = Server::new();
+    let mut deliveries = 0;
     while !script.is_over() {
         server.step(&mut script);
         deliveries += server.flush();
@@ -73,11 +75,13 @@ impl Server {
 
     fn step(&mut self, script: &mut Script) {
         let step = script.byte();
-        let (client, channel) = (usize::from(step >> 3 & 1), u16::from(step >> 4 & 3));
+        let client = usize::from(step >> 3 & 1);
+        let channel = u16::from(step >> 4 & 3);
         let mut bytes = Vec::new();
         match step & 7 {
             CONTENT => {
-                let (body, properties) = (script.bytes(), script.bytes());
+                let body = script.bytes();
+                let properties = script.bytes();
                 let head = [
                     &[0, 60, 0, 0][..],
                     &(body.len() as u64).to_be_bytes(),
@@ -186,7 +190,9 @@ fn handshake(heartbeat: u16) -> Vec<u8> {
         ["connection.blocked", "consumer_cancel_notify"].map(|name| (name, Value::Bool(true)));
     let client_properties =
         Table::from_iter([("capabilities", Value::Table(Table::from_iter(capabilities)))]);
-    let (mechanism, response, locale) = ("PLAIN".into(), "\0guest\0guest".into(), Bytes::new());
+    let mechanism = "PLAIN".into();
+    let response = "\0guest\0guest".into();
+    let locale = Bytes::new();
     let mut bytes = PROTOCOL_HEADER.to_vec();
     frame::write_method(
         &mut bytes,
@@ -228,7 +234,9 @@ pub fn seeds() -> Vec<Vec<u8>> {
         bytes
     };
     let call = |client: u8, method: Method| [vec![METHOD | client << 3 | 1 << 4], sized(&|to| method.encode(to))].concat();
-    let (q, x, none) = (|| Bytes::from("q"), || Bytes::from("x"), Table::default);
+    let q = || Bytes::from("q");
+    let x = || Bytes::from("x");
+    let none = Table::default;
     let properties = Properties {
         headers: Some(Table::from_iter([("CC", Value::Array(vec![Value::text("q")])), ("x-delay", Value::I32(0))])),
         delivery_mode: Some(2), priority: Some(1), expiration: Some("9000".into()), ..Properties::default()

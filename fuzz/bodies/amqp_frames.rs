@@ -12,7 +12,8 @@ const PAYLOAD_MAX: usize = 1000;
 
 pub fn run(data: &[u8]) {
     let mut script = Script(data);
-    let (what, chunk_bytes) = (script.byte() % 4, usize::from(script.byte()) + 1);
+    let what = script.byte() % 4;
+    let chunk_bytes = usize::from(script.byte()) + 1;
     let bytes = Bytes::copy_from_slice(script.rest());
     match what {
         0 => method(bytes),
@@ -33,7 +34,8 @@ pub fn run(data: &[u8]) {
 }
 
 fn split(bytes: &[u8], chunk_bytes: usize) -> Vec<Result<Frame, FrameError>> {
-    let (mut splitter, mut frames) = (Splitter::default(), Vec::new());
+    let mut splitter = Splitter::default();
+    let mut frames = Vec::new();
     for chunk in bytes.chunks(chunk_bytes) {
         splitter.push(Bytes::copy_from_slice(chunk));
         frames.extend(std::iter::from_fn(|| {

@@ -29,8 +29,11 @@ pub fn is_logged_in(data: &[u8]) -> bool {
     static SIGNATURE: String = conversation().1;
     }
     let mut script = Script(data);
-    let (piece, bytes) = (usize::from(script.byte()) + 1, script.rest());
-    let (mut login, mut is_logged_in, mut passes) = (started(), false, false);
+    let piece = usize::from(script.byte()) + 1;
+    let bytes = script.rest();
+    let mut login = started();
+    let mut is_logged_in = false;
+    let mut passes = false;
     login.sent(Instant(0), Bytes::from_static(REQUEST));
     for piece in bytes.chunks(piece) {
         login.received(Instant(0), Bytes::copy_from_slice(piece));

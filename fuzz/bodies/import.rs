@@ -56,7 +56,8 @@ fn holds(facts: &TopicFacts, files: &Files) {
         .map(|(path, bytes)| (path.as_str(), bytes))
         .collect();
     for partition in &facts.partitions {
-        let (mut next, mut records) = (partition.start, 0);
+        let mut next = partition.start;
+        let mut records = 0;
         for path in &partition.logs {
             let file = bytes[path.as_str()];
             for found in batches(&file.slice(..log_end(file))) {
@@ -117,7 +118,8 @@ fn damaged(script: &mut Script<'_>) -> Files {
             Offset(start),
             segment_bytes,
         );
-        let (mut next, mut epoch) = (start, 0);
+        let mut next = start;
+        let mut epoch = 0;
         for _ in 0..script.below(12) {
             let options = BatchOptions {
                 compression: script.codec(),

@@ -112,7 +112,8 @@ pub fn deliveries<S: Socket>(data: &[u8], protocol: &Protocol<S>) -> usize {
         connections,
         next_offset: 0,
     };
-    let (mut script, mut deliveries) = (Script(data), 0);
+    let mut script = Script(data);
+    let mut deliveries = 0;
     while !script.is_over() {
         server.step(&mut script, protocol);
         deliveries += server.flush(protocol);

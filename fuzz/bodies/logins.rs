@@ -71,10 +71,8 @@ pub fn is_served(data: &[u8]) -> bool {
     static NEW: Host = Host::new();
     }
     let mut client = Client::new(NEW.with(Host::clone));
-    let (start, stored) = (
-        client.host.now,
-        client.host.broker.quorum().log_end_offset(),
-    );
+    let start = client.host.now;
+    let stored = client.host.broker.quorum().log_end_offset();
     let mut script = Script(data);
     for _ in 0..STEPS_MAX {
         if !script.is_over() {
@@ -133,7 +131,8 @@ pub fn is_served(data: &[u8]) -> bool {
 
 /// Panics unless the response belongs to a login that has not succeeded, or is a refusal.
 fn check_before_login(request: &[u8], response: &Bytes, is_bare: bool) {
-    let (request, body) = (Bytes::copy_from_slice(request), response.slice(4..));
+    let request = Bytes::copy_from_slice(request);
+    let body = response.slice(4..);
     if is_bare {
         return assert!(body.starts_with(b"r="), "a bare token is a challenge");
     }
@@ -369,7 +368,8 @@ struct Host {
 impl Host {
     /// A running broker, with a client that has logged in.
     fn new() -> Self {
-        let (mut storage, now) = (FaultyStorage::default(), Instant(1_800_000_000_000));
+        let mut storage = FaultyStorage::default();
+        let now = Instant(1_800_000_000_000);
         let config = BrokerConfig::new(Profile::Lab, BrokerId(1), vec![BrokerId(1)]);
         let mut broker = Broker::new(config, storage.recovered(), 1, now);
         let passwords = USERS.map(|(name, password)| (name.to_owned(), Secret::new(password)));
@@ -380,7 +380,8 @@ impl Host {
             }
         }
         broker.set_users(users);
-        let (responses, closed) = (Vec::new(), Vec::new());
+        let responses = Vec::new();
+        let closed = Vec::new();
         let mut host = Self {
             broker,
             storage,

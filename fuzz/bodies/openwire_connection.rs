@@ -12,7 +12,8 @@ const OPENWIRE: Protocol = Protocol {
     handshake: |client| handshake(&client.to_string()),
     frame: |bytes| [&(bytes.len() as u32).to_be_bytes(), bytes].concat(),
     count: |bytes| {
-        let (mut frames, mut count) = (Reader(bytes.to_vec().into()), 0);
+        let mut frames = Reader(bytes.to_vec().into());
+        let mut count = 0;
         while !frames.0.is_empty() {
             let mut frame = Reader(frames.sized().expect("the server sends whole frames"));
             if frame.byte() == Ok(types::MESSAGE_DISPATCH) {

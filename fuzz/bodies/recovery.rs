@@ -138,7 +138,8 @@ fn damaged(script: &mut Script<'_>) {
                 rewrite(&mut storage, gone, gone.plus(1), Vec::new());
             }
             3 if !chunks.is_empty() => {
-                let (to, from) = (script.below(chunks.len()), script.below(chunks.len()));
+                let to = script.below(chunks.len());
+                let from = script.below(chunks.len());
                 let other = chunks[from].bytes.to_vec();
                 if hit.insert(chunks[to].base) {
                     storage.corrupt_chunk(ID, chunks[to].base, |bytes| *bytes = other);
@@ -162,7 +163,8 @@ fn damaged(script: &mut Script<'_>) {
 
     let (mut log, reports) = open(&mut storage, &config, found);
     let sparse = log.segments().iter().any(|segment| segment.sparse);
-    let (start, end) = (log.log_start_offset(), log.log_end_offset());
+    let start = log.log_start_offset();
+    let end = log.log_end_offset();
     let before = read_all(&log, &storage);
     tells_the_truth(&before, &stored);
     // If compaction may have removed offsets, a missing chunk can't be distinguished from a
@@ -321,7 +323,8 @@ fn read_all(log: &PartitionLog, storage: &FaultyStorage) -> Readable {
         batches: Batches::new(),
         holes: Vec::new(),
     };
-    let (mut at, end) = (log.log_start_offset(), log.log_end_offset());
+    let mut at = log.log_start_offset();
+    let end = log.log_end_offset();
     while at < end {
         let bytes = match log.read(at, end, 500, true) {
             ReadOutcome::Batches(bytes) => Ok(bytes),

@@ -96,7 +96,8 @@ fn responses(data: &[u8]) -> Vec<Response> {
     {
         data[at..at + TOPIC_ID.len()].copy_from_slice(topic_id.as_bytes());
     }
-    let (mut script, mut responses) = (Script(&data), Vec::new());
+    let mut script = Script(&data);
+    let mut responses = Vec::new();
     for frame in
         std::iter::from_fn(|| (!script.is_over()).then(|| script.bytes())).take(REQUESTS_MAX)
     {
@@ -189,7 +190,8 @@ impl Client {
     /// `None` if the request waits for long, or the broker closes the connection. The next request
     /// then has a new one.
     fn ask(&mut self, version: i16, request: Request) -> Option<Response> {
-        let (key, until) = (request.key(), self.world.now() + PAUSE);
+        let key = request.key();
+        let until = self.world.now() + PAUSE;
         self.world.send(
             self.conn,
             encode_request(version, 1, None, request).expect("read, so it can be written"),

@@ -320,7 +320,8 @@ impl Run {
     /// Everything that happened to a record, with the commit by which each group has left it
     /// behind.
     fn trace(&self, record: RecordId) -> Value {
-        let (mut place, mut groups) = (None, BTreeSet::new());
+        let mut place = None;
+        let mut groups = BTreeSet::new();
         self.list(self.facts().iter().map(Rc::as_ref).filter(|fact| {
             if let Some(
                 ClusterEvent::OffsetsCommitted {

@@ -92,7 +92,8 @@ impl Timed {
                 Command::read(&name, &fields, &service)
             })
             .collect::<Read<_>>()?;
-        let (at, mut json) = (begin + at.0, json.clone());
+        let at = begin + at.0;
+        let mut json = json.clone();
         json["at"] = at.into();
         Ok(Self {
             at,

@@ -187,7 +187,8 @@ impl Figure {
 
     pub fn of(&self, stage: &Stage) -> Count {
         use Measure::*;
-        let (ledger, now) = (&stage.lab.ledger, stage.now());
+        let ledger = &stage.lab.ledger;
+        let now = stage.now();
         let with_fate = |fate| places(self.records(ledger).filter(|entry| entry.fate(now) == fate));
         let slots = |chosen: fn(&Slot) -> bool| {
             in_slots(ledger, self.slots(ledger).filter(|(_, slot)| chosen(slot)))
@@ -473,7 +474,8 @@ impl Figure {
 
     /// `lag`: the readable records from a group's committed offset on. `skipped`: see `is_skipped`.
     fn unread(&self, stage: &Stage) -> Count {
-        let (ledger, mut found) = (&stage.lab.ledger, Vec::new());
+        let ledger = &stage.lab.ledger;
+        let mut found = Vec::new();
         for (name, group) in &ledger.groups {
             let read = ledger
                 .partitions

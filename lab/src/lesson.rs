@@ -228,7 +228,9 @@ impl Lesson {
             "version",
             "must be 5 in a lesson with `advice` or `settings`",
         )?;
-        let (steps, answers, runs) = (lesson.steps.len(), lesson.answers.len(), lesson.runs.len());
+        let steps = lesson.steps.len();
+        let answers = lesson.answers.len();
+        let runs = lesson.runs.len();
         for (place, count, min, max) in [
             ("steps", steps, 2, 12),
             ("answers", answers, 2, 5),
@@ -366,7 +368,8 @@ impl Lesson {
     }
 
     fn allows(&self, feature: Feature, place: &str) -> Read<()> {
-        let (name, version) = (feature.name(), feature.lesson_version());
+        let name = feature.name();
+        let version = feature.lesson_version();
         require(
             self.version >= version,
             place,
@@ -417,7 +420,8 @@ impl Lesson {
     /// The commands of a run, each with its place in the file, and whether the cluster may refuse
     /// it.
     fn commands(&self, run: usize) -> Read<Vec<(String, Rc<Timed>, bool)>> {
-        let (mut commands, mut begin) = (Vec::new(), 1);
+        let mut commands = Vec::new();
+        let mut begin = 1;
         for (number, step) in self.steps.iter().enumerate() {
             for (index, json) in step.commands.iter().enumerate() {
                 let place = format!("steps[{number}].commands[{index}]");

@@ -63,7 +63,9 @@ fn play(file: &str, calls: &[String]) -> Done {
 fn replay(script: &Value, calls: &[String]) -> Done<String> {
     let begun = Instant::now();
     let mut run = Run::open(script)?;
-    let (digest, events, seconds) = (run.digest(), run.events(), begun.elapsed().as_secs_f64());
+    let digest = run.digest();
+    let events = run.events();
+    let seconds = begun.elapsed().as_secs_f64();
     if calls.is_empty() {
         tell(&mut run)?;
     }

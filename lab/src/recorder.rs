@@ -106,10 +106,8 @@ impl Recorder {
                 arrives,
             } => {
                 // The frame may be a part of a much larger buffer.
-                let (bytes, at) = (
-                    Bytes::copy_from_slice(&bytes),
-                    arrives.map(|(_, at)| run_time(at)),
-                );
+                let bytes = Bytes::copy_from_slice(&bytes);
+                let at = arrives.map(|(_, at)| run_time(at));
                 self.bytes += bytes.len();
                 let fact = if is_request {
                     self.request(wire, bytes, at)?
@@ -202,7 +200,8 @@ impl Recorder {
             ),
             Wire::Peer(from, to, _) => (Node::Broker(from), to),
         };
-        let (api, version) = (request.key, request.version);
+        let api = request.key;
+        let version = request.version;
         // A follower's next fetch tells the leader that the records of the last one are stored.
         let last = self.wires.entry(wire).or_default().last_response.take();
         let (records, about) =
@@ -241,9 +240,11 @@ impl Recorder {
             version,
             ..
         } = request.frame()?;
-        let (api, version) = (*api, *version);
+        let api = *api;
+        let version = *version;
         let (_, response) = decode_response(api, version, frames::body(&bytes)).ok()?;
-        let (fetched, error) = (frames::fetched(&response), frames::error_in(&response));
+        let fetched = frames::fetched(&response);
+        let error = frames::error_in(&response);
         let records = if api == ApiKey::Produce {
             request.records.clone()
         } else {
@@ -256,7 +257,8 @@ impl Recorder {
             (_, ApiKey::Heartbeat) if error.is_some() => About::Groups,
             _ => frames::about(api),
         };
-        let (to, answers) = (request.node.clone(), Some(request.id));
+        let to = request.node.clone();
+        let answers = Some(request.id);
         let frame = Frame {
             to,
             api,

@@ -45,7 +45,8 @@ impl Run {
     pub(crate) fn start(script: Script) -> Read<Self> {
         let mut stage = Stage::boot(&script)?;
         let journal = std::mem::take(&mut stage.lab.recorder.fresh);
-        let (copies, horizon) = (vec![Rc::new(stage.clone())], stage.now());
+        let copies = vec![Rc::new(stage.clone())];
+        let horizon = stage.now();
         let mut run = Self {
             script,
             stage,
@@ -96,7 +97,8 @@ impl Run {
         within_ms: i32,
         mut found: impl FnMut(&Stage, &[Rc<Fact>]) -> bool,
     ) -> bool {
-        let (begin, mut seen) = (self.now(), self.facts().len());
+        let begin = self.now();
+        let mut seen = self.facts().len();
         while self.now() < begin + within_ms && self.tick() {
             if found(&self.stage, &self.facts()[seen..]) {
                 return true;
@@ -116,7 +118,8 @@ impl Run {
             "",
             "the run has reached its limit: go back in time, or start a new run",
         )?;
-        let (begin, seen) = (self.now(), self.facts().len());
+        let begin = self.now();
+        let seen = self.facts().len();
         let timed = Rc::new(Timed::read(command, begin + 1)?);
         let index = self
             .script
@@ -140,7 +143,8 @@ impl Run {
             "index",
             "there is no such command",
         )?;
-        let (now, removed) = (self.now(), self.script.commands.remove(index));
+        let now = self.now();
+        let removed = self.script.commands.remove(index);
         self.forget_from(removed.at.min(now + 1));
         self.seek(now);
         Ok(())
@@ -175,7 +179,8 @@ impl Run {
         if self.stage.limit().is_some() {
             return false;
         }
-        let (now, commands) = (self.now() + 1, &self.script.commands);
+        let now = self.now() + 1;
+        let commands = &self.script.commands;
         let due = &commands[commands.partition_point(|timed| timed.at < now)..];
         self.stage
             .tick(&due[..due.partition_point(|timed| timed.at == now)]);

@@ -26,7 +26,8 @@ const LOST_MAX: usize = 12;
 /// The cluster with its clients. Each partition has `cells` offsets: its last ones, or those `back`
 /// offsets earlier.
 pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
-    let (controller, voters) = (stage.controller(), stage.voters());
+    let controller = stage.controller();
+    let voters = stage.voters();
     let brokers = stage.hosts.ids().map(|id| {
         let quorum = stage.lab.world.broker(id).map(|broker| broker.quorum());
         json!({
@@ -314,7 +315,8 @@ fn stored(
     let (Some(storage), Some((log, _))) = (stage.lab.world.storage(broker), known.source) else {
         return Vec::new();
     };
-    let (records, mut cells) = (&stage.lab.ledger.records, Vec::new());
+    let records = &stage.lab.ledger.records;
+    let mut cells = Vec::new();
     for (header, batch) in storage
         .read(log, shown.start, usize::MAX)
         .iter()

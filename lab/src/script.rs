@@ -80,7 +80,8 @@ impl Script {
             commands.collect::<Read<_>>()?,
             file.until.0,
         )?;
-        let (version, name) = (script.feature().script_version(), script.feature().name());
+        let version = script.feature().script_version();
+        let name = script.feature().name();
         let is_allowed = json["version"].as_u64() >= Some(version);
         require(
             is_allowed,

@@ -96,7 +96,8 @@ impl Stage {
                 storage_max: latency,
             },
         );
-        let (mut lab, mut hosts) = (Observed::new(world, Rng::new(!seed)), Hosts::default());
+        let mut lab = Observed::new(world, Rng::new(!seed));
+        let mut hosts = Hosts::default();
         lab.recorder.now = -BOOT_MS;
         // The lowest voter stands as soon as the others are connected, and would always win.
         delay_other_voters(&mut lab.world, &cluster, duration(HEAD_START_MS));
@@ -347,7 +348,8 @@ impl Stage {
                     .world
                     .broker(hosts.known(*broker)?)
                     .ok_or_else(|| coded!("voterDown", "a new voter must be running"))?;
-                let (directory, host) = (new.quorum().directory(), format!("broker-{}", broker.0));
+                let directory = new.quorum().directory();
+                let host = format!("broker-{}", broker.0);
                 operator.call(
                     lab,
                     id,

@@ -391,11 +391,9 @@ fn marked(cells: &Value) -> String {
 
 #[test]
 fn the_scene_keeps_what_was_lost_and_marks_what_a_group_skipped_or_repeated() {
-    let (lost, cells, received) = (
-        "/partitions/0/lost",
-        "/partitions/0/replicas/0/cells",
-        "/clients/2/received",
-    );
+    let lost = "/partitions/0/lost";
+    let cells = "/partitions/0/replicas/0/cells";
+    let received = "/clients/2/received";
     for (id, run, time, part, expected) in [
         ("acks-0", 0, 7600, lost, "#6 #7 #8 #9"),
         ("acks-1", 0, 4000, lost, ""),

@@ -98,7 +98,8 @@ impl<'a> Decoder<'a> {
 
     fn union(&mut self, union: &Union, depth: usize) -> Result<(), Fault> {
         let position = self.position(union.branches.len(), "branch")?;
-        let (id, start) = (union.branches[position], self.out.len());
+        let id = union.branches[position];
+        let start = self.out.len();
         self.value(id, depth)?;
         let json = &self.out[start..];
         let first_key = json

@@ -214,7 +214,8 @@ impl<'a> Encoder<'a> {
         let mut chosen = None;
         let mut closest: Option<(usize, Fault)> = None;
         for position in candidates {
-            let (label, start) = (self.types[union.branches[position]].label(), self.out.len());
+            let label = self.types[union.branches[position]].label();
+            let start = self.out.len();
             if let Err(fault) = self.branch(union, position, json, depth) {
                 self.spend(256 + fault.path.len() + fault.reason.len())?;
                 let progress = self.out.len() - start;

@@ -22,7 +22,8 @@ type Definitions = BTreeMap<String, (Value, Vec<String>)>;
 
 /// `sources` are the rewritten references, and then the schema.
 pub fn identity(mut sources: Vec<Value>) -> String {
-    let (mut definitions, mut used) = (Definitions::new(), Vec::new());
+    let mut definitions = Definitions::new();
+    let mut used = Vec::new();
     for source in &mut sources {
         used.clear();
         flatten(source, &mut used, &mut definitions);

@@ -16,7 +16,9 @@ use std::collections::BTreeMap;
 pub fn parse(text: &str, imports: &[Import]) -> Result<Schema, String> {
     JavaNames::install();
     let mut rewriter = Rewriter::default();
-    let (mut sources, mut fields, mut compact) = (Vec::new(), Vec::new(), String::new());
+    let mut sources = Vec::new();
+    let mut fields = Vec::new();
+    let mut compact = String::new();
     for text in imports.iter().map(|import| import.text).chain([text]) {
         let mut source;
         // Java accepts comments, and many .avsc files begin with a license.
@@ -98,7 +100,8 @@ impl<'a> Graph<'a> {
             Parsed::Enum(parsed) => {
                 let mut positions = Positions::new();
                 positions.extend(parsed.symbols.iter().cloned().zip(0..));
-                let (symbols, has_default) = (parsed.symbols.clone(), parsed.default.is_some());
+                let symbols = parsed.symbols.clone();
+                let has_default = parsed.default.is_some();
                 Type::Enum {
                     name: name(&parsed.name),
                     symbols,

@@ -71,8 +71,9 @@ impl<'a> Comparison<'a> {
         while let Some((ids, mut choices)) = pending.pop() {
             if let Some(choice) = choices.pop() {
                 for &id in choice.iter().rev() {
-                    let (node, mut ids, mut choices) =
-                        (&self.writers[id], ids.clone(), choices.clone());
+                    let node = &self.writers[id];
+                    let mut ids = ids.clone();
+                    let mut choices = choices.clone();
                     self.search.spend(
                         1 + node.cost + ids.len() + choices.iter().map(Vec::len).sum::<usize>(),
                     )?;
@@ -252,7 +253,8 @@ impl<'a> Comparison<'a> {
             if !seen.insert(pair) {
                 continue;
             }
-            let (reader, writer) = (&self.readers[pair.0], &self.writers[pair.1]);
+            let reader = &self.readers[pair.0];
+            let writer = &self.writers[pair.1];
             self.search
                 .spend(1 + reader.cost + reader.values.as_ref().map_or(0, |values| values.len()))?;
             if (

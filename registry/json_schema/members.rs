@@ -73,7 +73,8 @@ impl<'a> Comparison<'a> {
         reader: &'a Node,
         parts: &[&'a Node],
     ) -> Result<(), String> {
-        let (mut matching, mut unknown) = (BTreeSet::new(), BTreeSet::new());
+        let mut matching = BTreeSet::new();
+        let mut unknown = BTreeSet::new();
         for (pattern, _) in parts
             .iter()
             .chain([&reader])

@@ -41,7 +41,9 @@ pub fn is_match(pattern: &str, name: &str, search: &mut Search) -> Result<Option
 
 /// Replaces each class such as `\p{L}` by the name's characters that are in it.
 fn with_listed_classes(pattern: &str, name: &str) -> Option<String> {
-    let (mut out, mut rest, mut is_in_brackets) = (String::new(), pattern.chars(), false);
+    let mut out = String::new();
+    let mut rest = pattern.chars();
+    let mut is_in_brackets = false;
     while let Some(next) = rest.next() {
         let escaped = if next == '\\' { rest.next() } else { None };
         if !matches!(escaped, Some('p' | 'P')) {

@@ -49,7 +49,8 @@ impl Check {
         let mut rest = text.as_bytes();
         let mut depth = 0;
         // Of the current statement.
-        let (mut keyword, mut length) = (None, 0);
+        let mut keyword = None;
+        let mut length = 0;
         while !rest.is_empty() {
             let token;
             (token, rest) = rest.split_at(token_length(rest).min(rest.len()));

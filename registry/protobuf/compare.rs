@@ -13,7 +13,8 @@ const PROBLEMS_MAX: usize = 100;
 
 pub fn problems(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Problem> {
     let mut comparison = Comparison::default();
-    let (read, written) = (reader.package_name(), writer.package_name());
+    let read = reader.package_name();
+    let written = writer.package_name();
     if read != written {
         let message = format!("The reader's package is '{read}', but the writer's is '{written}'.");
         return vec![Problem {

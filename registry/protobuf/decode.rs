@@ -255,7 +255,8 @@ impl Decoder {
     pub fn value(&mut self, kind: &Kind, bytes: &[u8]) -> Result {
         let bits = bits(bytes, kind.wire_type());
         let signed = |zigzag: u64| (zigzag >> 1) as i64 ^ -((zigzag & 1) as i64);
-        let (float, double) = (f32::from_bits(bits as u32), f64::from_bits(bits));
+        let float = f32::from_bits(bits as u32);
+        let double = f64::from_bits(bits);
         match kind {
             Kind::Message(message) => self.message(message, &[bytes]),
             Kind::String => self.string(text(bytes)?),

@@ -123,7 +123,9 @@ impl Encoder {
         json: &Map<String, Value>,
         skip: Option<&str>,
     ) -> Result {
-        let (mut fields, mut oneofs, mut unknown) = (BTreeMap::new(), BTreeMap::new(), None);
+        let mut fields = BTreeMap::new();
+        let mut oneofs = BTreeMap::new();
+        let mut unknown = None;
         for (name, value) in json.iter().filter(|(name, _)| Some(name.as_str()) != skip) {
             let declared = message
                 .get_field_by_json_name(name)

@@ -155,7 +155,8 @@ impl Schema {
     /// A registration can get a new id. A lookup cannot, so it is enough that no reader gets
     /// another message.
     pub fn may_use(&self, stored: &Self, is_lookup: bool) -> bool {
-        let (ours, theirs) = (&self.numbering, &stored.numbering);
+        let ours = &self.numbering;
+        let theirs = &stored.numbering;
         let is_read = || self.is_found_in(stored, Numbering::read);
         if theirs.is_old {
             // Java's reader does not count the entries that its writer declared.

@@ -66,7 +66,8 @@ struct Printer<'a> {
 
 impl Printer<'_> {
     fn file(&mut self) -> Result<()> {
-        let (file, proto) = (self.file, self.file.file_descriptor_proto());
+        let file = self.file;
+        let proto = self.file.file_descriptor_proto();
         self.line(&format!(
             "syntax = \"{}\";",
             proto.syntax.as_deref().unwrap_or("proto2")
@@ -391,7 +392,8 @@ fn settings(
     extension: &dyn Fn(&str) -> String,
 ) -> Result<Vec<String>> {
     if let Some(unknown) = message.unknown_fields().next() {
-        let (number, owner) = (unknown.number(), message.descriptor());
+        let number = unknown.number();
+        let owner = message.descriptor();
         return Err(format!(
             "No import declares the option with the number {number} in {}.",
             owner.name()
@@ -404,7 +406,8 @@ fn settings(
     let extensions = message
         .extensions()
         .map(|(it, value)| (extension(it.full_name()), it.kind(), value));
-    let (mut all, mut length) = (Vec::new(), 0);
+    let mut all = Vec::new();
+    let mut length = 0;
     for (name, kind, value) in fields.chain(extensions) {
         let start = all.len();
         let mut add = |text: String| {

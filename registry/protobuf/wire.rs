@@ -61,7 +61,8 @@ impl Budget {
         let value = match wire {
             WireType::EndGroup if group == Some(number) => return Ok(None),
             WireType::StartGroup => {
-                let (body, mut length) = (*rest, 0);
+                let body = *rest;
+                let mut length = 0;
                 while let Some(inner) = self.entry(rest, Some(number), depth + 1)? {
                     length += inner.whole.len();
                 }

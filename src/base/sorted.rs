@@ -137,7 +137,8 @@ fn near(
     runs: usize,
     probe: &dyn Fn(usize, usize) -> (usize, Ordering),
 ) -> Option<Found> {
-    let (run, at) = (hint / RUN_MAX, hint % RUN_MAX);
+    let run = hint / RUN_MAX;
+    let at = hint % RUN_MAX;
     if run > runs {
         return None;
     }
@@ -146,7 +147,8 @@ fn near(
         (length, Ordering::Less) if length > 0 => length,
         _ => return None,
     };
-    let (mut from, mut step) = (at + 1, 1);
+    let mut from = at + 1;
+    let mut step = 1;
     while from < length && step <= NEAR {
         let last = (from + step).min(length) - 1;
         match probe(run, last).1 {
@@ -178,7 +180,8 @@ fn anywhere(runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> F
 
 #[inline(always)]
 fn search(length: usize, compare: impl Fn(usize) -> Ordering) -> Result<usize, usize> {
-    let (mut from, mut to) = (0, length);
+    let mut from = 0;
+    let mut to = length;
     while from < to {
         let at = from.midpoint(to);
         match compare(at) {

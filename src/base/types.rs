@@ -222,7 +222,8 @@ impl LogId {
 /// By topic id, then by partition. Most comparisons are within a topic, and so need no `memcmp`.
 impl Ord for LogId {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        let (ours, theirs) = (self.topic_id.0.as_bytes(), other.topic_id.0.as_bytes());
+        let ours = self.topic_id.0.as_bytes();
+        let theirs = other.topic_id.0.as_bytes();
         if u128::from_ne_bytes(*ours) == u128::from_ne_bytes(*theirs) {
             self.partition.0.cmp(&other.partition.0)
         } else {

@@ -53,7 +53,8 @@ mod native {
 
     fn arguments() -> Result<Arguments, String> {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        let (faults, trace_lines) = (None, None);
+        let faults = None;
+        let trace_lines = None;
         let mut read = Arguments {
             queues: false,
             first: 1,
@@ -107,8 +108,11 @@ mod native {
             return replay(&arguments);
         }
         let begun = Instant::now();
-        let (next, stop) = (AtomicU64::new(arguments.first), AtomicBool::new(false));
-        let (done, events, millis) = (AtomicU64::new(0), AtomicU64::new(0), AtomicU64::new(0));
+        let next = AtomicU64::new(arguments.first);
+        let stop = AtomicBool::new(false);
+        let done = AtomicU64::new(0);
+        let events = AtomicU64::new(0);
+        let millis = AtomicU64::new(0);
         let digest = AtomicU64::new(0);
         let failures: Mutex<Vec<String>> = Mutex::new(Vec::new());
         // For each situation, in how many seeds and how often.
@@ -151,7 +155,8 @@ mod native {
         for (what, (seeds, times)) in reached.into_inner().unwrap_or_default() {
             println!("{seeds:>7} seeds, {times:>9} times: {what}");
         }
-        let (done, events) = (done.into_inner(), events.into_inner());
+        let done = done.into_inner();
+        let events = events.into_inner();
         let minutes = begun.elapsed().as_secs_f64() / 60.0;
         println!(
             "{:.0} events/s, {:.1} cluster-hours simulated per minute, {:.1} s, digest {:016x}",
@@ -251,7 +256,8 @@ mod native {
     /// Runs one seed, and prints more about it than a run of many seeds does.
     fn replay(arguments: &Arguments) -> ExitCode {
         let outcome = run(arguments.first, arguments, arguments.trace_lines.is_some());
-        let (events, failed) = (outcome.events, outcome.failure.is_some());
+        let events = outcome.events;
+        let failed = outcome.failure.is_some();
         if let Some(failure) = outcome.failure {
             println!("{failure}\n");
         } else {

@@ -15,7 +15,8 @@ pub const FILES: &str = "x-job-files";
 /// The headers in the first piece of a content, if it is a job.
 pub fn headers(mut piece: Bytes) -> Option<Table> {
     (piece.try_get_u8().ok()? == record::VERSION).then(|| piece.try_get_u32().ok())??;
-    let (_, key) = (read_short(&mut piece).ok()?, read_short(&mut piece).ok()?);
+    let _ = read_short(&mut piece).ok()?;
+    let key = read_short(&mut piece).ok()?;
     let is_job = key.starts_with(b"jobs.") || key.starts_with(b"failed-jobs.");
     is_job.then(|| read_properties(&mut piece).ok()?.headers)?
 }

@@ -240,7 +240,8 @@ pub fn read_head(
     key: &mut Bytes,
     value: &mut Bytes,
 ) -> Result<(Name, Name, u64, [bool; 2]), LoadError> {
-    let (id, flags) = (read_id(value)?, value.try_get_u8()?);
+    let id = read_id(value)?;
+    let flags = value.try_get_u8()?;
     Ok((
         short(key)?,
         short(key)?,

@@ -46,7 +46,8 @@ async fn wrong_calls_and_calls_after_the_close_are_refused() -> Result<(), Error
         .topic("orders", 1)
         .open()
         .await?;
-    let (admin, producer) = (cluster.admin(), cluster.producer());
+    let admin = cluster.admin();
+    let producer = cluster.producer();
     fails(cluster.kill(7).await, ErrorKind::InvalidInput, "broker 7");
     fails(
         cluster.consumer("").subscribe(["orders"]).await,
@@ -122,10 +123,8 @@ async fn wrong_calls_and_calls_after_the_close_are_refused() -> Result<(), Error
 #[wasm_bindgen_test]
 async fn a_cluster_closes_when_its_last_handle_is_dropped() -> Result<(), Error> {
     let cluster = Cluster::builder("dropped").in_memory().open().await?;
-    let (producer, view) = (
-        cluster.producer(),
-        Cluster::from_js(cluster.as_js().clone())?,
-    );
+    let producer = cluster.producer();
+    let view = Cluster::from_js(cluster.as_js().clone())?;
     drop(cluster);
     producer.send(Record::to("orders").value("tea")).await?;
     drop(producer);

@@ -45,7 +45,8 @@ async fn write(db: &IndexedDb, model: &mut MemoryStorage, op: IoOp) {
 }
 
 async fn assert_has(db: &IndexedDb, model: &MemoryStorage, when: &str) {
-    let (found, expected) = (recovered(db).await.unwrap().logs, model.recovered().logs);
+    let found = recovered(db).await.unwrap().logs;
+    let expected = model.recovered().logs;
     assert!(found.keys().eq(expected.keys()), "{when}");
     for (found, expected) in found.values().zip(expected.values()) {
         assert!(
@@ -58,10 +59,8 @@ async fn assert_has(db: &IndexedDb, model: &MemoryStorage, when: &str) {
 /// An owner that has appended `count` small chunks, each by itself.
 async fn after_a_series(count: i64) -> (IndexedDb, MemoryStorage) {
     IndexedDb::delete(NAME).await.unwrap();
-    let (db, mut model) = (
-        IndexedDb::open_as_owner(NAME, 1.0, None).await.unwrap(),
-        MemoryStorage::default(),
-    );
+    let db = IndexedDb::open_as_owner(NAME, 1.0, None).await.unwrap();
+    let mut model = MemoryStorage::default();
     for base in 0..count {
         write(&db, &mut model, append(0, base, 100)).await;
     }
@@ -150,7 +149,8 @@ async fn an_entry_that_was_stored_although_its_write_failed_does_not_come_back_a
 async fn each_owner_has_what_was_acked_whatever_comes_between_small_appends() {
     for seed in 1..=3 {
         let (mut db, mut model) = after_a_series(0).await;
-        let (mut rng, mut ends) = (Rng::new(seed), [0; 3]);
+        let mut rng = Rng::new(seed);
+        let mut ends = [0; 3];
         for turn in 0..500 {
             let at = rng.below(3) as usize;
             let cut = |to| IoOp::Truncate {

@@ -31,7 +31,9 @@ fn appends(base: i64) -> Vec<IoOp> {
         base: Offset(0),
         bytes: "row".into(),
     }));
-    let (chunks, flush, claim) = (vec![chunk(base, 500)], false, Claim::None);
+    let chunks = vec![chunk(base, 500)];
+    let flush = false;
+    let claim = Claim::None;
     let append = |at| IoOp::Append {
         log: log(at),
         chunks: chunks.clone(),
@@ -44,7 +46,9 @@ fn appends(base: i64) -> Vec<IoOp> {
 
 /// Each kind of deletion, within what is written.
 fn deletions(first: i32) -> Vec<IoOp> {
-    let (from, to, chunks) = (Offset(2), Offset(5), vec![chunk(3, 9)]);
+    let from = Offset(2);
+    let to = Offset(5);
+    let chunks = vec![chunk(3, 9)];
     vec![
         IoOp::Truncate {
             log: log(first),
@@ -84,10 +88,8 @@ async fn write(db: &IndexedDb, model: &mut MemoryStorage, ops: Vec<IoOp>) {
 async fn a_new_owner_has_everything_after_each_step_of_a_move() {
     for steps in 0..=3 {
         IndexedDb::delete(NAME).await.unwrap();
-        let (db, mut model) = (
-            IndexedDb::open_as_owner(NAME, 1.0, None).await.unwrap(),
-            MemoryStorage::default(),
-        );
+        let db = IndexedDb::open_as_owner(NAME, 1.0, None).await.unwrap();
+        let mut model = MemoryStorage::default();
         for base in 0..8 {
             write(&db, &mut model, appends(base)).await;
         }
@@ -105,7 +107,8 @@ async fn a_new_owner_has_everything_after_each_step_of_a_move() {
         )
         .await;
         let new = IndexedDb::open_as_owner(NAME, 2.0, None).await.unwrap();
-        let (found, expected) = (recovered(&new).await.unwrap().logs, model.recovered().logs);
+        let found = recovered(&new).await.unwrap().logs;
+        let expected = model.recovered().logs;
         assert!(found.keys().eq(expected.keys()), "after {steps} steps");
         for (found, expected) in found.values().zip(expected.values()) {
             assert!(

@@ -53,13 +53,11 @@ async fn a_log_in_indexeddb_has_its_stored_records_after_a_reopen() {
 
 /// Opens the database and recovers the log from it, as a broker does when it starts.
 async fn open() -> (IndexedDb, PartitionLog) {
-    let (id, config) = (
-        LogId::METADATA,
-        LogConfig {
-            segment_bytes: 2048,
-            ..LogConfig::default()
-        },
-    );
+    let id = LogId::METADATA;
+    let config = LogConfig {
+        segment_bytes: 2048,
+        ..LogConfig::default()
+    };
     let db = IndexedDb::open(DATABASE).await.unwrap();
     let found = open_logs(&db, NOW)
         .await
@@ -96,7 +94,8 @@ async fn store(log: &mut PartitionLog, db: &IndexedDb) {
 /// The values of all records. The log has its newest batches in memory, and asks for the others.
 async fn read_all(log: &PartitionLog, db: &IndexedDb) -> Vec<String> {
     const BYTES_MAX: usize = 1 << 20;
-    let (mut from, end) = (log.log_start_offset(), log.log_end_offset());
+    let mut from = log.log_start_offset();
+    let end = log.log_end_offset();
     let mut values = Vec::new();
     while from < end {
         let bytes = match log.read(from, end, BYTES_MAX, true) {

@@ -24,7 +24,8 @@ async fn a_record_that_is_too_large_fails_alone_and_the_error_says_which_are_sto
     for (offset, sent) in (0..).zip(small) {
         assert_eq!(sent.await?.offset, offset);
     }
-    let (stored, failed) = (SendOutcome::Stored, SendOutcome::Failed);
+    let stored = SendOutcome::Stored;
+    let failed = SendOutcome::Failed;
     assert_eq!(
         mixed.await.unwrap_err().outcomes(),
         [stored, stored, failed, stored]

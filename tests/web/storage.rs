@@ -48,7 +48,8 @@ async fn indexeddb_keeps_every_rule_of_the_storage_contract() {
 /// Appends each chunk by itself, so that it has a row of its own.
 async fn append_each(db: &IndexedDb, log: LogId, chunks: &[Chunk]) {
     for chunk in chunks {
-        let (chunks, rows) = (vec![chunk.clone()], Vec::new());
+        let chunks = vec![chunk.clone()];
+        let rows = Vec::new();
         let append = IoOp::Append {
             log,
             chunks,
@@ -293,10 +294,8 @@ async fn put(db: &Rexie, store: &str, key: &JsValue, bytes: &[u8]) {
 
 /// An entry of the journal with one chunk, as `journal/entry.rs` describes it.
 fn entry_of(log: LogId, base: i64, chunk: &[u8]) -> Vec<u8> {
-    let (partition, size) = (
-        log.partition.0.to_be_bytes(),
-        (chunk.len() as u32).to_be_bytes(),
-    );
+    let partition = log.partition.0.to_be_bytes();
+    let size = (chunk.len() as u32).to_be_bytes();
     let topic = &log.topic_id.0.as_bytes()[..];
     let list = [
         topic,
@@ -512,7 +511,8 @@ async fn a_connection_that_the_browser_closes_again_and_again_under_load_loses_a
     };
     let stop = Rc::new(Cell::new(false));
     let aborted = Rc::new(Cell::new(0));
-    let (stopped, count) = (Rc::clone(&stop), Rc::clone(&aborted));
+    let stopped = Rc::clone(&stop);
+    let count = Rc::clone(&aborted);
     spawn_local(async move {
         for round in 0.. {
             if stopped.get() {
@@ -627,11 +627,11 @@ async fn a_read_keeps_to_its_limit_where_large_chunks_follow_small_ones() {
 #[wasm_bindgen_test]
 async fn reads_skip_and_repeat_nothing_however_the_sizes_and_distances_of_chunks_change() {
     IndexedDb::delete("test/uneven").await.unwrap();
-    let (db, log) = (
-        IndexedDb::open("test/uneven").await.unwrap(),
-        LogId::METADATA,
-    );
-    let (mut rng, mut chunks, mut base) = (tabmq::rng::Rng::new(1), Vec::new(), 0);
+    let db = IndexedDb::open("test/uneven").await.unwrap();
+    let log = LogId::METADATA;
+    let mut rng = tabmq::rng::Rng::new(1);
+    let mut chunks = Vec::new();
+    let mut base = 0;
     for _ in 0..16 {
         let size = [9_000, 30_000, 70_000, 130_000][rng.below(4) as usize];
         let distance = [1, 3, 100, 100_000][rng.below(4) as usize];

@@ -128,8 +128,10 @@ async fn a_write_that_was_under_way_when_the_owner_changed_is_there_whole_or_not
 
 /// Runs both futures at the same time.
 async fn both<A, B>(a: impl Future<Output = A>, b: impl Future<Output = B>) -> (A, B) {
-    let (mut a, mut b) = (Box::pin(a), Box::pin(b));
-    let (mut first, mut second) = (None, None);
+    let mut a = Box::pin(a);
+    let mut b = Box::pin(b);
+    let mut first = None;
+    let mut second = None;
     std::future::poll_fn(|context| {
         if first.is_none()
             && let std::task::Poll::Ready(value) = a.as_mut().poll(context)

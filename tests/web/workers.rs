@@ -164,7 +164,8 @@ async fn topics_are_created_grown_and_deleted_and_a_reset_restores_those_of_the_
         .topic("orders", 1)
         .open()
         .await?;
-    let (admin, mut events) = (cluster.admin(), cluster.events());
+    let admin = cluster.admin();
+    let mut events = cluster.events();
     admin
         .create_topic(NewTopic::new("prices", 2).config("cleanup.policy", "compact"))
         .await?;

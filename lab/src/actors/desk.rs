@@ -41,7 +41,8 @@ pub struct Task {
 impl Desk {
     pub fn new(lab: &mut Observed, spec: Rc<ConsumerSpec>) -> Self {
         let outlet = spec.written().next().map(|_| {
-            let (id, timeout) = (spec.client.to_string(), duration(TRANSACTION_TIMEOUT_MS));
+            let id = spec.client.to_string();
+            let timeout = duration(TRANSACTION_TIMEOUT_MS);
             let transactional = spec
                 .transactional
                 .then_some(TransactionalOptions { id, timeout });
@@ -188,7 +189,8 @@ impl Desk {
                     .routes
                     .insert(lab.ledger.records.len(), route.clone());
             }
-            let (topic, original) = ((**topic).into(), Some(original));
+            let topic = (**topic).into();
+            let original = Some(original);
             outlet.send(
                 lab,
                 Draft {
@@ -262,9 +264,8 @@ impl Desk {
         if before == partitions || self.spec.protocol == Protocol::Share {
             return;
         }
-        let (now, tp) = (lab.now(), |index: &i32| {
-            TopicPartition::new(&*self.spec.topic, *index)
-        });
+        let now = lab.now();
+        let tp = |index: &i32| TopicPartition::new(&*self.spec.topic, *index);
         for index in before.iter().filter(|index| !partitions.contains(index)) {
             self.reading(lab).unowned.insert(tp(index), now);
             lab.ledger.count("revoked", &self.spec.group);

@@ -87,7 +87,8 @@ impl Outlet {
             original,
         }: Draft,
     ) {
-        let (id, name) = (lab.ledger.records.len(), &self.line.name);
+        let id = lab.ledger.records.len();
+        let name = &self.line.name;
         let record = ProducerRecord {
             key: key.as_ref().map(|key| key.to_string().into()),
             value: match content {
@@ -162,7 +163,8 @@ impl Outlet {
                 offset: Offset(result.base_offset?),
             })
         });
-        let (now, entry) = (lab.now(), &mut lab.ledger.records[id]);
+        let now = lab.now();
+        let entry = &mut lab.ledger.records[id];
         entry.told = if self.acks.0 == 0 {
             Told::Written(now)
         } else {

@@ -122,8 +122,9 @@ impl Reader {
 
     /// Does what the phase asks for, and returns the next phase.
     fn go_on(&mut self, lab: &mut Observed, status: &mut Status) -> Phase {
-        let (spec, topic, (partition, next)) =
-            (self.desk.spec.clone(), self.topic.clone(), self.batch);
+        let spec = self.desk.spec.clone();
+        let topic = self.topic.clone();
+        let (partition, next) = self.batch;
         let commit = |when| {
             (spec.commit == when)
                 .then(|| ConsumerCall::Commit(vec![(topic.clone(), partition, next, None)]))

@@ -178,11 +178,13 @@ impl Client {
             // A new client can always start.
             let _ = self.change(at, Process::Running);
         }
-        let (node, now) = (self.node(), at.lab.now());
+        let node = self.node();
+        let now = at.lab.now();
         let Some((program, connection)) = &mut self.running else {
             return;
         };
-        let (recorder, mut cause) = (&mut at.lab.recorder, None);
+        let recorder = &mut at.lab.recorder;
+        let mut cause = None;
         while let Some(said) = connection.next() {
             if let Said::Refused(error) = &said {
                 at.lab.ledger.count("failures", &self.status.name);

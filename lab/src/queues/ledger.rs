@@ -364,7 +364,8 @@ impl Ledger {
                 .map(|((queue, _), number)| (*number, queue.clone()))
                 .collect::<BTreeSet<_>>()
         };
-        let (before, now) = (copies(&before), copies(&self.held));
+        let before = copies(&before);
+        let now = copies(&self.held);
         // A dead letter that was not committed is in its first queue again.
         let moved: BTreeSet<i32> = now.difference(&before).map(|(number, _)| *number).collect();
         let gone = before
@@ -406,7 +407,8 @@ impl Ledger {
             | Dropped { queue, message, .. } => (Name::of(queue), message.0),
         };
         let number = *self.held.get(&(queue.clone(), message))?;
-        let (mut cause, copy) = (None, (number, queue.clone()));
+        let mut cause = None;
+        let copy = (number, queue.clone());
         let (step, counted) = match event {
             Delivered { redelivered, .. } => {
                 self.holders.insert(copy.clone(), worker?.clone());

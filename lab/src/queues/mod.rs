@@ -87,7 +87,8 @@ impl QueueSide {
         host.set_tracing(true);
         let (is_loaded, started, ended, last_seen, clients, receivers, ledger, events) =
             Default::default();
-        let (state, admin) = (Process::Running, Admin::new());
+        let state = Process::Running;
+        let admin = Admin::new();
         let mut side = Self {
             host,
             state,

@@ -135,12 +135,14 @@ impl Publisher {
         while self.is_open
             && let Some((key, content, cause)) = self.drafts.pop_front()
         {
-            let (keys, index) = (&self.spec.keys, status.done as usize);
+            let keys = &self.spec.keys;
+            let index = status.done as usize;
             let key = key
                 .or_else(|| keys.get(index % keys.len().max(1)).cloned())
                 .unwrap_or_else(|| Name::of(""));
             let number = ledger.publish(to, &self.spec, index, key.clone(), cause);
-            let (body, is_poison) = (ledger.body_of(number), content == Content::Poison);
+            let body = ledger.body_of(number);
+            let is_poison = content == Content::Poison;
             status.done += 1;
             self.publish(
                 via,

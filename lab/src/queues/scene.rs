@@ -14,7 +14,8 @@ pub const MESSAGES_MAX: u16 = 12;
 /// Adds the Lab's clients to the server's own scene. A client's id is its position, whichever
 /// connection it has.
 pub fn scene(seen: Value, clients: &[Client], ledger: &Ledger) -> Value {
-    let (mut producers, mut consumers) = (Vec::new(), Vec::new());
+    let mut producers = Vec::new();
+    let mut consumers = Vec::new();
     for (id, client) in clients.iter().enumerate() {
         let status = &client.status;
         let mut json = match &client.spec {
@@ -94,7 +95,8 @@ pub fn each(list: &Value) -> impl Iterator<Item = &Value> {
 
 /// The server's queue, in which only messages that a worker has had are `redelivered`.
 fn queue(known: &Value, ledger: &Ledger) -> Value {
-    let (name, mut json) = (known["name"].as_str().unwrap_or(""), known.clone());
+    let name = known["name"].as_str().unwrap_or("");
+    let mut json = known.clone();
     for message in json["messages"].as_array_mut().into_iter().flatten() {
         let number = message["id"]
             .as_u64()

@@ -9,7 +9,8 @@ use super::{ask, figure, played, sight, with_checks};
 /// Two printers that share a queue by groups, a durable subscriber with a selector, and a plain
 /// one. With `more` commands.
 fn with_jms(more: Value) -> Value {
-    let (topic, queue) = ("/topic/VirtualTopic.t", "/queue/Consumer.a.VirtualTopic.t");
+    let topic = "/topic/VirtualTopic.t";
+    let queue = "/queue/Consumer.a.VirtualTopic.t";
     let mut commands = vec![
         json!({ "at": 1500, "do": "sender", "client": "shop", "destination": topic, "everyMs": 100, "count": 40,
                 "keys": ["a", "b", "c"], "grouped": true, "property": "price", "values": [40, 150] }),
@@ -155,7 +156,8 @@ fn the_scene_has_a_durable_subscription_while_its_receiver_is_away() {
     let mut run = lesson_at_end("durable-subscriber", 1);
     run.seek(7000);
     let away = scene(&mut run);
-    let (queue, mailer) = (&away["queues"][0], &away["consumers"][0]);
+    let queue = &away["queues"][0];
+    let mailer = &away["consumers"][0];
     assert_eq!(
         [&queue["name"], &mailer["queue"]],
         ["subscription://mailer"; 2]
@@ -279,7 +281,8 @@ fn a_file_with_jms_needs_its_version_and_a_wrong_comparison_says_where() {
 fn a_wrong_sender_or_receiver_says_why_and_changes_nothing() {
     let mut run = played(&with_jms(json!([])), 2000);
     for index in 0..6 {
-        let (client, destination) = (format!("c{index}"), format!("/queue/q{index}"));
+        let client = format!("c{index}");
+        let destination = format!("/queue/q{index}");
         ask(
             &mut run,
             "add",

@@ -111,7 +111,8 @@ impl TcpClusterBuilder {
         }
         // Before the channel, so that after an error it is closed first, and no listener waits for
         // it.
-        let (mut listeners, mut configs) = (Vec::new(), Vec::new());
+        let mut listeners = Vec::new();
+        let mut configs = Vec::new();
         let (happenings, inbox) = sync_channel(HAPPENINGS_MAX);
         for index in 0..self.brokers as u16 {
             let mut config = self.config_of(BrokerId(i32::from(index) + 1))?;
@@ -150,7 +151,8 @@ impl TcpClusterBuilder {
         let voters = (self.brokers.min(5) as i32 - 1) | 1;
         let mut config = BrokerConfig::new(self.profile, id, (1..=voters).map(BrokerId).collect());
         config.cluster_id = "tcp".to_owned();
-        let (replicas, in_sync) = (self.brokers.min(3), self.brokers.min(2));
+        let replicas = self.brokers.min(3);
+        let in_sync = self.brokers.min(2);
         let defaults = [
             ("socket.request.max.bytes", 102 << 20),
             ("group.initial.rebalance.delay.ms", 0),

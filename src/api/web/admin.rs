@@ -80,7 +80,8 @@ struct PartitionDescription {
 impl NewTopic {
     /// A topic with the cluster's default replication factor and configs.
     pub fn new(name: impl Into<String>, partitions: u32) -> Self {
-        let (topic, num_partitions) = (name.into(), partitions);
+        let topic = name.into();
+        let num_partitions = partitions;
         Self {
             spec: TopicSpec {
                 topic,

@@ -167,7 +167,8 @@ fn commit_with(
     client: &Arc<Client>,
     message: &Message,
 ) -> impl Future<Output = Result<(), Error>> + use<> {
-    let (client, topic) = (Arc::clone(client), message.topic.clone());
+    let client = Arc::clone(client);
+    let topic = message.topic.clone();
     let Message {
         partition, offset, ..
     } = *message;

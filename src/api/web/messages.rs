@@ -239,7 +239,8 @@ impl Batch {
     }
 
     fn piece(&mut self) -> Option<Option<Bytes>> {
-        let (start, length) = (self.numbers.next()?, self.numbers.next()? as usize);
+        let start = self.numbers.next()?;
+        let length = self.numbers.next()? as usize;
         let range = start as usize..start as usize + length;
         // A copy, or each message that the app keeps would keep its whole batch in memory.
         self.bytes

@@ -155,10 +155,8 @@ impl Producer {
     fn begin(&self, records: impl IntoIterator<Item = Record>) -> (Arc<Shared>, JsFuture) {
         let mut packed = Packed::default();
         records.into_iter().for_each(|record| packed.pack(&record));
-        let (bytes, numbers) = (
-            Uint8Array::from(&packed.bytes[..]),
-            Float64Array::from(&packed.numbers[..]),
-        );
+        let bytes = Uint8Array::from(&packed.bytes[..]);
+        let numbers = Float64Array::from(&packed.numbers[..]);
         (
             Arc::clone(&self.shared),
             self.shared

@@ -217,7 +217,8 @@ pub fn check_group_configs(
             .unwrap_or_default()
     };
     for (name, min, max) in RANGES {
-        let (min, max) = (limit(min), limit(max));
+        let min = limit(min);
+        let max = limit(max);
         if !(min..=max).contains(&number(name)) {
             let reason = format!("{name} must be in the range {min} to {max} inclusive.");
             return Err(ConfigError::Conflict { reason });

@@ -190,10 +190,8 @@ pub fn check_topic_configs(
             .parse()
             .unwrap_or_default()
     };
-    let (min, max) = (
-        number("min.compaction.lag.ms"),
-        number("max.compaction.lag.ms"),
-    );
+    let min = number("min.compaction.lag.ms");
+    let max = number("max.compaction.lag.ms");
     if min > max {
         let reason = format!(
             "conflict topic config setting min.compaction.lag.ms ({min}) > max.compaction.lag.ms ({max})"

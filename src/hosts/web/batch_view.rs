@@ -24,7 +24,8 @@ const DECODED_BYTES_MAX: usize = 16 * 1024 * 1024;
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = decodeBatches))]
 pub fn decode_batches(bytes: &Uint8Array) -> Array {
     let bytes = Bytes::from(bytes.to_vec());
-    let (found, mut decoded) = (Array::new(), 0);
+    let found = Array::new();
+    let mut decoded = 0;
     for (header, range) in batches(&bytes).map_while(Result::ok) {
         let object = Object::new();
         set(&object, "at", &(range.start as f64).into());

@@ -488,7 +488,8 @@ impl ProducerHost {
         member: JsValue,
         offsets: JsValue,
     ) -> Result<Promise, JsValue> {
-        let (member, offsets) = (FromJs::from_js(&member)?, FromJs::from_js(&offsets)?);
+        let member = FromJs::from_js(&member)?;
+        let offsets = FromJs::from_js(&offsets)?;
         Ok(self.engine.done(ProducerCall::SendOffsets {
             group,
             member,
@@ -553,7 +554,9 @@ fn packed_answers(
     outcomes: Vec<(CallId, Vec<RecordOutcome>)>,
 ) -> (Float64Array, Array, Array) {
     let mut outcomes = outcomes.into_iter().peekable();
-    let (mut numbers, mut names, failures) = (Vec::new(), Vec::<TopicName>::new(), Array::new());
+    let mut numbers = Vec::new();
+    let mut names = Vec::<TopicName>::new();
+    let failures = Array::new();
     let number = |value: Option<i64>| value.map_or(f64::NAN, |value| value as f64);
     for (CallId(id), answer) in answers {
         numbers.push(id as f64);

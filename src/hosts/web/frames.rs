@@ -20,11 +20,9 @@ const RESET_CLIENT_ID: &str = "tabmq-reset";
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = requestHead))]
 pub fn request_head(head: &[u8]) -> Option<Array> {
     let mut header = head.get(LENGTH_BYTES..)?;
-    let (key, version, id) = (
-        header.try_get_i16().ok()?,
-        header.try_get_i16().ok()?,
-        header.try_get_i32().ok()?,
-    );
+    let key = header.try_get_i16().ok()?;
+    let version = header.try_get_i16().ok()?;
+    let id = header.try_get_i32().ok()?;
     let name = ApiKey::try_from(key).map_or_else(|()| key.to_string(), |key| format!("{key:?}"));
     Some(Array::of2(
         &id.into(),

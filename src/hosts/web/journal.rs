@@ -261,7 +261,8 @@ impl TopicNegotiation {
 
     /// `{ replicationFactor, configs }` to try next.
     pub fn attempt(&self) -> JsValue {
-        let (attempt, configs) = (self.0.attempt(), Object::new());
+        let attempt = self.0.attempt();
+        let configs = Object::new();
         attempt
             .configs
             .iter()

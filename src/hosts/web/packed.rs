@@ -74,10 +74,8 @@ impl Calls {
 
     fn call(&mut self, id: u64) -> Option<Call> {
         let numbers = &mut self.reader.numbers;
-        let (acks, compression) = (
-            numbers.next()? as i16,
-            Compression::from_bits(numbers.next()? as i16)?,
-        );
+        let acks = numbers.next()? as i16;
+        let compression = Compression::from_bits(numbers.next()? as i16)?;
         let timeout = numbers.next()?;
         let timeout = (!timeout.is_nan()).then(|| Duration::from_millis(timeout as u64));
         let waited = Duration::from_millis(numbers.next()? as u64);
@@ -119,12 +117,11 @@ struct Reader {
 
 impl Reader {
     fn record(&mut self) -> Option<ProducerRecord> {
-        let (partition, timestamp) = (self.numbers.next()?, self.numbers.next()?);
-        let (key, value, headers) = (
-            self.numbers.next()?,
-            self.numbers.next()?,
-            self.numbers.next()?,
-        );
+        let partition = self.numbers.next()?;
+        let timestamp = self.numbers.next()?;
+        let key = self.numbers.next()?;
+        let value = self.numbers.next()?;
+        let headers = self.numbers.next()?;
         Some(ProducerRecord {
             partition: (!partition.is_nan()).then_some(partition as i32),
             timestamp: (!timestamp.is_nan()).then_some(timestamp as i64),
@@ -146,7 +143,8 @@ impl Reader {
     }
 
     fn header(&mut self) -> Option<RecordHeader> {
-        let (name, value) = (self.numbers.next()?, self.numbers.next()?);
+        let name = self.numbers.next()?;
+        let value = self.numbers.next()?;
         let name = self.take(name)?.unwrap_or_default();
         Some((
             String::from_utf8_lossy(&name).into_owned(),

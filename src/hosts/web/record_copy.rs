@@ -30,10 +30,8 @@ impl CopierHost {
     /// }`, where `from` is the offset at which the fetch began. See `Chunk`.
     #[wasm_bindgen(js_name = readChunk)]
     pub fn read_chunk(&self, given: &JsValue) -> Result<Promise, JsValue> {
-        let (start, end) = (
-            position(given, "start")?,
-            Offset(field::<f64>(given, "end")? as i64),
-        );
+        let start = position(given, "start")?;
+        let end = Offset(field::<f64>(given, "end")? as i64);
         let codec = field::<Option<i32>>(given, "codec")?
             .and_then(|bits| Compression::from_bits(bits as i16));
         let packing = Packing {
@@ -75,7 +73,8 @@ impl CopierHost {
         given: &JsValue,
         on_progress: Function,
     ) -> Result<Promise, JsValue> {
-        let (start, end) = (position(given, "start")?, position(given, "end")?);
+        let start = position(given, "start")?;
+        let end = position(given, "end")?;
         let goal = match field(given, "translate")? {
             Some(offsets) => Goal::Translate(offsets_of(offsets).collect()),
             None if field(given, "findsEnd")? => Goal::FindEnd,
@@ -129,7 +128,8 @@ struct Log {
 
 impl Log {
     fn new(host: &CopierHost, given: &JsValue, end: Offset) -> Result<Self, JsValue> {
-        let (topic, partition) = (field(given, "topic")?, field(given, "partition")?);
+        let topic = field(given, "topic")?;
+        let partition = field(given, "partition")?;
         Ok(Self {
             engine: Rc::clone(&host.engine),
             topic,

@@ -73,7 +73,8 @@ impl PartitionExport {
             (None, None) => None,
             (None, Some(_)) => return Ok(None),
         };
-        let (topic, partition) = (self.topic.clone(), self.partition);
+        let topic = self.topic.clone();
+        let partition = self.partition;
         let call = CopierCall::Read {
             topic,
             partition,
@@ -123,7 +124,8 @@ impl PartitionExport {
     /// A new leader's fetch responses can have a high watermark below acknowledged records, but
     /// ListOffsets can't (KIP-207).
     async fn high_watermark(&self) -> Result<Offset, JsValue> {
-        let (topic, partition) = (self.topic.clone(), self.partition);
+        let topic = self.topic.clone();
+        let partition = self.partition;
         let call = BatchCall::ListOffset {
             topic,
             partition,
@@ -161,7 +163,8 @@ impl PartitionExport {
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = exportProgress, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = exportProgress))]
 pub fn export_progress(source: &PartitionExport) -> Object {
-    let (object, (start, next)) = (Object::new(), source.read.get().unwrap_or_default());
+    let object = Object::new();
+    let (start, next) = source.read.get().unwrap_or_default();
     for (name, offset) in [
         ("start", start),
         ("next", next),

@@ -659,7 +659,9 @@ impl Connections {
             Ok(bytes) => bytes,
             Err(error) => panic!("a broker's request does not fit its version: {error}"),
         };
-        let (id, timeout, deadline) = (request.id, request.timeout, now + request.timeout);
+        let id = request.id;
+        let timeout = request.timeout;
+        let deadline = now + request.timeout;
         self.next_deadline = earliest(self.next_deadline, Some(deadline));
         outbound.in_flight.push_back(InFlight {
             correlation_id,

@@ -183,10 +183,8 @@ impl Broker {
             client_id,
         };
         if let ControllerRequest::BrokerHeartbeat(heartbeat) = &request {
-            let (broker, offset) = (
-                BrokerId(heartbeat.broker_id.0),
-                Offset(heartbeat.current_metadata_offset),
-            );
+            let broker = BrokerId(heartbeat.broker_id.0);
+            let offset = Offset(heartbeat.current_metadata_offset);
             self.control.propagation.replayed.insert(broker, offset);
         }
         let user = self.user_of(token);

@@ -193,7 +193,8 @@ impl Broker {
         let (all, reads) = self.coordinators.all();
         for (internal, coordinator) in all {
             if topic.is_none_or(|topic| topic.as_str() == internal.name) {
-                let (topic, replicas) = (internal.name, &mut self.replicas);
+                let topic = internal.name;
+                let replicas = &mut self.replicas;
                 let mut log = TopicLog {
                     topic,
                     replicas,

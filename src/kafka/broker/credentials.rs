@@ -82,7 +82,8 @@ impl Serve<AlterUserScramCredentialsRequest, Asked, ()> for Broker {
 
 impl Serve<DescribeUserScramCredentialsRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: DescribeUserScramCredentialsRequest, asked: Asked) {
-        let (users, changes) = (&self.logins.users, self.image.credentials());
+        let users = &self.logins.users;
+        let changes = self.image.credentials();
         let mut names: Vec<&str> = request
             .users
             .iter()

@@ -712,7 +712,8 @@ impl Broker {
             self.outputs.push_back(Output::Submit { io, op });
         }
         while let Some(request) = self.fx.requests.pop_front() {
-            let (to, id) = (request.to, request.id);
+            let to = request.to;
+            let id = request.id;
             if to != self.config.node_id && !is_poll(id) {
                 self.wake(now);
             }

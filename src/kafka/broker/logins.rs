@@ -121,7 +121,8 @@ impl Broker {
     /// `Input::Opened`.
     pub fn require_login(&mut self, now: Instant, conn: Conn, nonce: Nonce) {
         if self.connections.is_open(conn) {
-            let (login, state) = (Login::new(nonce), State::Waits(Need::Bytes));
+            let login = Login::new(nonce);
+            let state = State::Waits(Need::Bytes);
             self.logins.pending.insert(
                 conn,
                 Pending {

@@ -90,7 +90,9 @@ impl Markers {
                 version,
             } => {
                 self.orders += 1;
-                let (number, left, asked) = (self.orders, partitions, 0);
+                let number = self.orders;
+                let left = partitions;
+                let asked = 0;
                 let ending = Ending {
                     number,
                     coordinator_epoch,

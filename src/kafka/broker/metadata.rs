@@ -74,7 +74,8 @@ impl Broker {
         let may_create =
             request.allow_auto_topic_creation && self.config.auto_create_topics_enable();
         let mut topics = Vec::new();
-        let (mut answered, mut missing) = (SortedSet::new(), Vec::new());
+        let mut answered = SortedSet::new();
+        let mut missing = Vec::new();
         if all {
             topics.extend(
                 self.image
@@ -329,7 +330,8 @@ impl Broker {
             topics: names,
             user: user.unwrap_or(ANONYMOUS.into()),
         };
-        let (token, version) = (self.token(origin), newest_version(ApiKey::CreateTopics));
+        let token = self.token(origin);
+        let version = newest_version(ApiKey::CreateTopics);
         let request = CreateTopicsRequest::default()
             .with_topics(topics)
             .with_timeout_ms(self.config.request_timeout().as_millis() as i32);

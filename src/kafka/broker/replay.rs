@@ -212,7 +212,8 @@ impl Broker {
                     .get(&TopicName::from(topic.name))
                     .map(|topic| topic.partitions)
             };
-            let (own, offsets) = (count(TRANSACTIONS_TOPIC), count(OFFSETS_TOPIC));
+            let own = count(TRANSACTIONS_TOPIC);
+            let offsets = count(OFFSETS_TOPIC);
             self.coordinators.shares.set_partitions(count(SHARES_TOPIC));
             self.coordinators.transactions.set_partitions(own, offsets);
             self.coordinators.groups.topics_changed(turn, topics, &gone);

@@ -71,7 +71,8 @@ impl Broker {
 impl Serve<ShareFetchRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: ShareFetchRequest, asked: Asked) {
         let skipped = self.faults.failed_partitions(asked.token);
-        let (now, asked) = (asked.now, self.asked_of_shares(asked));
+        let now = asked.now;
+        let asked = self.asked_of_shares(asked);
         self.with_shares(now, |shares, cx| {
             shares.fetch_without(cx, asked, request, skipped)
         });
@@ -90,7 +91,8 @@ macro_rules! served_by_shares {
     ($($request:ident => $method:ident,)*) => {$(
         impl Serve<$request, Asked, ()> for Broker {
             fn serve(&mut self, request: $request, asked: Asked) {
-                let (now, asked) = (asked.now, self.asked_of_shares(asked));
+                let now = asked.now;
+                let asked = self.asked_of_shares(asked);
                 self.with_shares(now, |shares, cx| shares.$method(cx, asked, request));
             }
         }

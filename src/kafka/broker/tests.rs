@@ -28,7 +28,8 @@ struct Bench {
 impl Bench {
     /// The users `u0` to `u999` have the password `hush`.
     fn running() -> Self {
-        let (id, now) = (BrokerId(1), Instant(1_800_000_000_000));
+        let id = BrokerId(1);
+        let now = Instant(1_800_000_000_000);
         let mut broker = Broker::new(
             BrokerConfig::new(Profile::Lab, id, vec![id]),
             Recovered::default(),
@@ -247,10 +248,8 @@ fn a_fault_hits_a_request_of_a_login_or_of_credentials_once() {
         SaslAuthenticateRequest::KEY,
         AlterUserScramCredentialsRequest::KEY,
     ];
-    let (error, delay) = (
-        ErrorCode::PolicyViolation,
-        Fault::Delay(Duration::from_secs(11)),
-    );
+    let error = ErrorCode::PolicyViolation;
+    let delay = Fault::Delay(Duration::from_secs(11));
     for (at, key) in keys.into_iter().enumerate() {
         for (fault, responses) in [
             (Fault::Error(error), at + 1),
@@ -380,7 +379,9 @@ fn the_most_specific_quota_applies_in_kafkas_order() {
     let mut bench = Bench::running();
     bench.open(0);
     bench.send(0, &[handshake("PLAIN"), token("\0u1\0hush")]);
-    let (user, client, default) = (Some("u1"), Some("c"), Some(""));
+    let user = Some("u1");
+    let client = Some("c");
+    let default = Some("");
     let rising = [
         (None, default),
         (None, client),

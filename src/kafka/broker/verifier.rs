@@ -343,7 +343,8 @@ impl Serve<ProduceRequest, Asked, ()> for Broker {
             return self.produce(asked, request, &Verified::new());
         }
         let deadline = asked.now + Duration::from_millis(request.timeout_ms.max(0) as u64);
-        let (now, adds) = (asked.now, asked.version >= PRODUCE_ADDS_VERSION);
+        let now = asked.now;
+        let adds = asked.version >= PRODUCE_ADDS_VERSION;
         let id = request.transactional_id.clone();
         let write = Write::Produce(request);
         match id {
@@ -400,11 +401,10 @@ impl Serve<TxnOffsetCommitRequest, Asked, ()> for Broker {
         match self.replicas.unverified(&tp, producer) {
             None => self.commit_offsets(asked, request, None),
             Some(unverified) => {
-                let (now, adds) = (asked.now, asked.version >= OFFSETS_ADD_VERSION);
-                let (id, deadline) = (
-                    request.transactional_id.clone(),
-                    now + self.config.request_timeout(),
-                );
+                let now = asked.now;
+                let adds = asked.version >= OFFSETS_ADD_VERSION;
+                let id = request.transactional_id.clone();
+                let deadline = now + self.config.request_timeout();
                 let unverified = vec![unverified];
                 let write = Write::Offsets(request);
                 self.verify(

@@ -156,7 +156,8 @@ impl Assignor {
                     if takers_count == 0 {
                         continue;
                     }
-                    let (each, extra) = (count / takers_count, count % takers_count);
+                    let each = count / takers_count;
+                    let extra = count % takers_count;
                     let mut next = 0;
                     for (index, member) in takers.into_iter().enumerate() {
                         let take = each + i32::from((index as i32) < extra);
@@ -297,7 +298,8 @@ mod tests {
     /// The examples in the documentation of Java's assignors.
     #[test]
     fn assignments_are_those_of_javas_assignors() {
-        let (topics, both) = ([("t0", 3), ("t1", 3)], ["t0", "t1"]);
+        let topics = [("t0", 3), ("t1", 3)];
+        let both = ["t0", "t1"];
         let members: [(&str, &[&str]); 2] = [("C0", &both), ("C1", &both)];
         assert_eq!(
             assign(Assignor::Range, &topics, &members),

@@ -193,7 +193,8 @@ mod tests {
 
     #[test]
     fn a_client_cannot_pass_another_response_off_as_metadata() {
-        let (forged, right) = (metadata(12, "forged", 0), metadata(12, "a", 0));
+        let forged = metadata(12, "forged", 0);
+        let right = metadata(12, "a", 0);
         let requests = [
             request(ApiKey::OffsetFetch as i16, 8),
             request(METADATA, 12),

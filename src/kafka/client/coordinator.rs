@@ -60,7 +60,8 @@ impl Turn<'_> {
         version_max: i16,
         timeout: Duration,
     ) -> Option<Tag> {
-        let (broker, body) = (self.coordinator.broker?, body.into());
+        let broker = self.coordinator.broker?;
+        let body = body.into();
         // The answer decides the protocol of the producer's transactions.
         if body.key() == ApiKey::InitProducerId
             && self.net.transaction_protocol() != TransactionProtocol::V2
@@ -78,7 +79,8 @@ impl Coordinator {
     /// The coordinator of this group or transactional id, not known yet.
     pub fn new(key_type: KeyType, key: String, request_timeout: Duration) -> Self {
         let key = StrBytes::from_string(key);
-        let (backoff, short_pause) = (Backoff::default(), Some(TOPIC_MADE));
+        let backoff = Backoff::default();
+        let short_pause = Some(TOPIC_MADE);
         Self {
             key_type,
             key,

@@ -73,10 +73,8 @@ impl CredentialRecord {
         else {
             return Err(Malformed);
         };
-        let (user, mechanism) = (
-            r.string()?,
-            ScramMechanism::from_code(r.i8()?).ok_or(Malformed)?,
-        );
+        let user = r.string()?;
+        let mechanism = ScramMechanism::from_code(r.i8()?).ok_or(Malformed)?;
         let change = if kind == SET {
             let mut bytes = || r.array(|r| r.i8().map(i8::cast_unsigned));
             let salt = bytes()?;

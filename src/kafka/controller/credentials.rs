@@ -55,7 +55,8 @@ impl Controller {
             }
         }
         let mut count = users.with_credentials(self.image.credentials()).len();
-        let (mut records, mut results) = (Vec::new(), Vec::new());
+        let mut records = Vec::new();
+        let mut results = Vec::new();
         for (name, record) in planned {
             let mut result = AlterUserScramCredentialsResult::default().with_user(name.clone());
             match record.and_then(|record| self.apply_credential(record, users, &mut count)) {

@@ -127,7 +127,8 @@ impl Controller {
         };
         if response.error_code == 0 && !request.validate_only {
             for asked in &request.feature_updates {
-                let (name, level) = (asked.feature.to_string(), asked.max_version_level);
+                let name = asked.feature.to_string();
+                let level = asked.max_version_level;
                 if name != KRAFT_FEATURE.name && self.image.feature(&name) != level {
                     self.decide(MetadataRecord::FeatureLevel { name, level }, &mut decision);
                 }
@@ -138,7 +139,8 @@ impl Controller {
     }
 
     fn feature_error(&self, asked: &FeatureUpdateKey) -> Option<(ErrorCode, String)> {
-        let (name, level) = (asked.feature.as_str(), asked.max_version_level);
+        let name = asked.feature.as_str();
+        let level = asked.max_version_level;
         let refused = |why: String| Some((ErrorCode::InvalidUpdateVersion, why));
         if name == KRAFT_FEATURE.name {
             let same = level == KRAFT_FEATURE.max;

@@ -290,7 +290,8 @@ impl MetadataImage {
         if quotas.is_empty() {
             self.quotas.remove(entity);
         }
-        let (added, removed) = (usize::from(value.is_some()), usize::from(before.is_some()));
+        let added = usize::from(value.is_some());
+        let removed = usize::from(before.is_some());
         let bytes = entity.setting_bytes(key);
         self.sizes.settings_bytes = self.sizes.settings_bytes + added * bytes - removed * bytes;
         let count = self.quota_counts.entry(key.to_owned()).or_default();

@@ -59,7 +59,8 @@ mod tests {
 
     #[test]
     fn a_broker_that_is_away_follows_only_when_it_must() {
-        let (active, away) = ([BrokerId(1), BrokerId(2)], [BrokerId(3)]);
+        let active = [BrokerId(1), BrokerId(2)];
+        let away = [BrokerId(3)];
         for replicas in place(4, 2, &active, &away, &mut Rng::new(1)) {
             assert!(!replicas.contains(&BrokerId(3)));
         }

@@ -14,10 +14,8 @@ impl Controller {
     /// Allocates the next block to a broker.
     pub fn allocate_producer_ids(&mut self, request: &AllocateProducerIdsRequest) -> Decision {
         let mut decision = Decision::default();
-        let (broker, epoch) = (
-            BrokerId(request.broker_id.0),
-            BrokerEpoch(request.broker_epoch),
-        );
+        let broker = BrokerId(request.broker_id.0);
+        let epoch = BrokerEpoch(request.broker_epoch);
         let response = AllocateProducerIdsResponse::default();
         if let Some(error) = self.broker_epoch_error(broker, epoch) {
             decision.response = Some(response.with_error_code(error.code()).into());

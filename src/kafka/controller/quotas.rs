@@ -173,7 +173,8 @@ impl Controller {
         let current = self.image.quotas().get(&entity);
         let mut next = SortedMap::new();
         for op in &asked.ops {
-            let (key, value) = (op.key.to_string(), (!op.remove).then_some(op.value));
+            let key = op.key.to_string();
+            let value = (!op.remove).then_some(op.value);
             match (known.iter().find(|(name, _)| *name == key), value) {
                 (None, Some(_)) => return refused(format!("Invalid configuration key {key}")),
                 (Some((_, true)), Some(value)) if value.fract() != 0.0 => {

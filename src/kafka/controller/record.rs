@@ -477,7 +477,8 @@ fn read_partition(r: &mut Reader<'_>, version: u32) -> Result<MetadataRecord, Ma
 }
 
 fn read_config(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed> {
-    let (kind, of) = (r.i8()?, r.string()?);
+    let kind = r.i8()?;
+    let of = r.string()?;
     let resource = match kind {
         Resource::TOPIC => Resource::Topic(TopicName::from(of.as_str())),
         Resource::BROKER if of.is_empty() => Resource::Broker(None),
@@ -499,7 +500,9 @@ fn read_quota(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed> {
         r.tagged()?;
         Ok(part)
     })?;
-    let (key, value, remove) = (r.string()?, QuotaValue::new(r.f64()?), r.bool()?);
+    let key = r.string()?;
+    let value = QuotaValue::new(r.f64()?);
+    let remove = r.bool()?;
     let value = (!remove).then_some(value);
     Ok(MetadataRecord::ClientQuota {
         entity: QuotaEntity::new(entity),
@@ -537,7 +540,8 @@ fn read_partition_change(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed
 fn read_registration_change(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed> {
     let id = BrokerId(r.i32()?);
     let epoch = BrokerEpoch(r.i64()?);
-    let (mut fenced, mut in_controlled_shutdown) = (None, false);
+    let mut fenced = None;
+    let mut in_controlled_shutdown = false;
     for (tag, mut field) in r.tagged()? {
         match tag {
             0 => {

@@ -65,10 +65,8 @@ impl Controller {
         &mut self,
         heartbeat: &BrokerHeartbeatRequest,
     ) -> Option<(OffsetForLeaderEpochRequest, Duration)> {
-        let (id, epoch) = (
-            BrokerId(heartbeat.broker_id.0),
-            BrokerEpoch(heartbeat.broker_epoch),
-        );
+        let id = BrokerId(heartbeat.broker_id.0);
+        let epoch = BrokerEpoch(heartbeat.broker_epoch);
         // A broker opens its replicas when it has replayed its registration.
         if self.broker_epoch_error(id, epoch).is_some()
             || heartbeat.current_metadata_offset <= epoch.0

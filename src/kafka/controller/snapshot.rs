@@ -16,7 +16,8 @@ impl MetadataImage {
     /// [`Self::log_records`].
     pub fn records(&self) -> Vec<MetadataRecord> {
         let feature = |(name, level): (&String, &i16)| {
-            let (name, level) = (name.clone(), *level);
+            let name = name.clone();
+            let level = *level;
             MetadataRecord::FeatureLevel { name, level }
         };
         let disabled = self.disabled_features().iter().map(|name| (name, &0));
@@ -46,7 +47,8 @@ impl MetadataImage {
                 fenced,
             });
             if in_controlled_shutdown {
-                let (fenced, in_controlled_shutdown) = (None, true);
+                let fenced = None;
+                let in_controlled_shutdown = true;
                 records.push(MetadataRecord::BrokerRegistrationChange {
                     id,
                     epoch,
@@ -61,7 +63,8 @@ impl MetadataImage {
                 id,
             });
             for (partition, state) in &topic.partitions {
-                let (partition, state) = (*partition, state.clone());
+                let partition = *partition;
+                let state = state.clone();
                 records.push(MetadataRecord::Partition {
                     topic: id,
                     partition,

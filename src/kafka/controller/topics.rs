@@ -137,10 +137,8 @@ impl Controller {
     ) -> CreatableTopicResult {
         let name = TopicName::from(topic.name.as_str());
         let id = TopicId(self.rng.uuid());
-        let (partitions, replication) = (
-            plan.replicas.len(),
-            plan.replicas.first().map_or(0, Vec::len),
-        );
+        let partitions = plan.replicas.len();
+        let replication = plan.replicas.first().map_or(0, Vec::len);
         if !validate_only {
             let event = ClusterEvent::TopicCreated {
                 topic: name.clone(),
@@ -251,10 +249,8 @@ impl Controller {
         }
         let mut configs = SortedMap::new();
         for config in &topic.configs {
-            let (name, value) = (
-                config.name.as_str(),
-                config.value.as_ref().map(StrBytes::as_str),
-            );
+            let name = config.name.as_str();
+            let value = config.value.as_ref().map(StrBytes::as_str);
             limits::check_value(value.unwrap_or_default())?;
             configs.insert(name.to_owned(), value.unwrap_or_default().to_owned());
         }

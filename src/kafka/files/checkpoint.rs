@@ -62,7 +62,8 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Vec<EpochStart>, (usize, Fault)> {
             return wrong(at, "the last line is cut short");
         };
         let numbers = line.split_once(' ').and_then(|(epoch, start)| {
-            let (epoch, start) = (epoch.parse::<i32>().ok()?, start.parse::<i64>().ok()?);
+            let epoch = epoch.parse::<i32>().ok()?;
+            let start = start.parse::<i64>().ok()?;
             (epoch >= 0 && start >= 0).then_some((LeaderEpoch(epoch), Offset(start)))
         });
         let Some((epoch, start)) = numbers else {

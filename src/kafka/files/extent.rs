@@ -35,7 +35,8 @@ pub struct MissingSegment {
 impl MissingSegment {
     /// The error, for the path of the file that shows it.
     pub fn coded(&self, file: &str) -> Coded {
-        let (from, to) = (self.from, self.to.0 - 1);
+        let from = self.from;
+        let to = self.to.0 - 1;
         let cause = coded!(
             "segmentMissing",
             "the segment with the offsets {from} to {to} is missing",
@@ -56,8 +57,13 @@ impl Extent {
         is_dense: bool,
     ) -> Result<Self, MissingSegment> {
         let start = logs.first().map_or(Offset::ZERO, |(base, _)| *base);
-        let (mut end, mut first_end, mut bytes, mut newest) = (start, None, 0, -1);
-        let (mut latest, mut gap, mut is_compacted) = (None, None, false);
+        let mut end = start;
+        let mut first_end = None;
+        let mut bytes = 0;
+        let mut newest = -1;
+        let mut latest = None;
+        let mut gap = None;
+        let mut is_compacted = false;
         for (index, (base, log)) in logs.iter().enumerate() {
             // Compaction, too, may leave a gap between segments. But it leaves no record without a
             // key before the gap.
@@ -160,10 +166,8 @@ mod tests {
             let found = Extent::of(logs, Some(checkpoint.as_bytes()), is_dense).err();
             found.map(|it| (it.before, it.from.0, it.to.0))
         };
-        let (keyless, keyed) = (
-            [0, 4].map(|base| segment(base, None)),
-            [0, 4].map(|base| segment(base, Some(b"k"))),
-        );
+        let keyless = [0, 4].map(|base| segment(base, None));
+        let keyed = [0, 4].map(|base| segment(base, Some(b"k")));
         assert_eq!(
             missing(&keyless, "0\n1\n0 0\n", false),
             Some((Some(1), 2, 4))

@@ -40,7 +40,9 @@ pub(super) fn headers(
     log: &impl LogFile,
     mut at: usize,
 ) -> impl Iterator<Item = (BatchHeader, Range<usize>)> {
-    let (size, mut piece, mut piece_at) = (log.size(), Bytes::new(), at);
+    let size = log.size();
+    let mut piece = Bytes::new();
+    let mut piece_at = at;
     std::iter::from_fn(move || {
         let left = size
             .checked_sub(at)
@@ -60,7 +62,8 @@ pub(super) fn headers(
 /// Cuts an unchecked file between batches, into parts that are quick to check. Returns the end of
 /// each part.
 pub fn part_ends(log: &impl LogFile) -> Vec<usize> {
-    let (mut ends, mut weight) = (Vec::new(), 0_usize);
+    let mut ends = Vec::new();
+    let mut weight = 0_usize;
     for (header, range) in headers(log, 0) {
         if weight >= PART_BYTES {
             ends.push(range.start);
@@ -174,7 +177,8 @@ mod tests {
 
     #[test]
     fn a_step_is_a_marker_or_the_consecutive_batches_of_one_producer() {
-        let (id, epoch) = (ProducerId(5), ProducerEpoch(0));
+        let id = ProducerId(5);
+        let epoch = ProducerEpoch(0);
         let plain = batch(BatchOptions::default(), 1);
         let options = BatchOptions {
             producer: Some((id, epoch, 0)),
@@ -195,7 +199,8 @@ mod tests {
             (marker(false).to_vec(), Some(id), Some(false)),
             (plain.to_vec(), None, None),
         ];
-        let (mut log, mut expected) = (Vec::new(), Vec::new());
+        let mut log = Vec::new();
+        let mut expected = Vec::new();
         for (bytes, producer, commits) in steps {
             expected.push(ImportStep {
                 range: log.len()..log.len() + bytes.len(),

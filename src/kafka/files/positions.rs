@@ -32,10 +32,8 @@ impl QueuePosition {
     /// `None` for the key of anything else.
     pub fn read(key: &[u8], value: Option<&[u8]>) -> Option<Self> {
         let mut key = key.strip_prefix(&[record::POSITION])?;
-        let (queue, partition) = (
-            record::read_id(&mut key).ok()?,
-            PartitionIndex(key.try_get_i32().ok()?),
-        );
+        let queue = record::read_id(&mut key).ok()?;
+        let partition = PartitionIndex(key.try_get_i32().ok()?);
         let next = value.and_then(|value| record::read_position(&mut value.get(1..)?).ok());
         let next = next.map(|(offset, topic)| (TopicId(Uuid::from_u128(topic)), Offset(offset)));
         key.is_empty().then_some(Self {
@@ -75,12 +73,11 @@ mod tests {
             partition: PartitionIndex(2),
             next,
         };
-        let (key, value) = (position.key(), position.value().unwrap());
-        let (copy, other_kind, version_1) = (
-            [&key[..], b"x"].concat(),
-            [&[16], &key[1..]].concat(),
-            [1; 9],
-        );
+        let key = position.key();
+        let value = position.value().unwrap();
+        let copy = [&key[..], b"x"].concat();
+        let other_kind = [&[16], &key[1..]].concat();
+        let version_1 = [1; 9];
         let mut builder = BatchBuilder::new(BatchOptions::default());
         for (key, value) in [
             (Some(&key[..]), Some(&value[..])),

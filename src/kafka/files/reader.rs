@@ -211,7 +211,8 @@ fn read_log(
     places: &mut Vec<BatchPlace>,
     merges: bool,
 ) -> Result<usize, (usize, Fault)> {
-    let (mut at, mut largest) = (0, 0);
+    let mut at = 0;
+    let mut largest = 0;
     while at < bytes.len() {
         let rest = bytes.slice(at..);
         let left = rest.len();

@@ -36,7 +36,8 @@ impl<L: LogFile> Renumbering<L> {
     /// `logs` are the checked files in order. `left_out` has the first offsets of the batches that
     /// are not imported.
     pub fn new(logs: Vec<L>, left_out: &SortedSet<Offset>) -> Self {
-        let (mut batches, mut next) = (Vec::<Batch>::new(), 0);
+        let mut batches = Vec::<Batch>::new();
+        let mut next = 0;
         for (log, file) in logs.iter().enumerate() {
             for (header, bytes) in
                 headers(file, 0).filter(|(it, _)| !left_out.contains(&it.base_offset))

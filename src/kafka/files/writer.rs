@@ -153,7 +153,8 @@ impl PartitionWriter {
     }
 
     fn note(&mut self, header: &BatchHeader) {
-        let (base, epoch) = (header.base_offset, header.partition_leader_epoch);
+        let base = header.base_offset;
+        let epoch = header.partition_leader_epoch;
         if epoch >= LeaderEpoch(0) && self.epochs.last().is_none_or(|last| last.epoch < epoch) {
             self.epochs.push(EpochStart { epoch, start: base });
         }
@@ -210,7 +211,8 @@ impl Segment {
 
     /// Adds a batch to the indexes, as Kafka's `LogSegment.append` does.
     fn note(&mut self, header: &BatchHeader) {
-        let (offset, timestamp) = (header.last_offset(), header.max_timestamp);
+        let offset = header.last_offset();
+        let timestamp = header.max_timestamp;
         // -1 means that the records have no timestamp.
         if timestamp >= 0
             && self

@@ -54,7 +54,8 @@ impl PartitionLog {
 
     /// The active segment's row.
     pub(super) fn open_row(&self) -> SegmentRow {
-        let (active, checkpoint) = (self.active(), self.checkpoint.as_ref());
+        let active = self.active();
+        let checkpoint = self.checkpoint.as_ref();
         let epochs = self.epochs.slice(
             active.base,
             checkpoint.map_or(active.base, |checkpoint| checkpoint.at),

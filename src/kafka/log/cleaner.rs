@@ -166,7 +166,9 @@ impl PartitionLog {
         let rules = self.config.compaction?;
         let first_dirty = self.first_dirty();
         let end = self.cleanable_end(now, high_watermark, rules.min_lag);
-        let (mut clean, mut dirty, mut oldest) = (0, 0, None);
+        let mut clean = 0;
+        let mut dirty = 0;
+        let mut oldest = None;
         for (segment, next) in self.segments.iter().zip(self.segments.iter().skip(1)) {
             if segment.base >= end {
                 break;
@@ -265,7 +267,8 @@ impl PartitionLog {
                 (self.config.segment_bytes / 4 * 5).min(RECLAIM_SLICE_BYTES_MAX) as usize,
             ),
         };
-        let (from, at) = (self.cleanable_start(), self.first_dirty());
+        let from = self.cleanable_start();
+        let at = self.first_dirty();
         if at >= noted_to || to <= from {
             return;
         }
@@ -681,7 +684,8 @@ impl Cleaning {
 
     /// True if the compacted batches of a slice are smaller by a quarter.
     fn frees_much(&self, chunks: &[&Chunk], sealed: bool) -> bool {
-        let (mut before, mut after) = (0, 0);
+        let mut before = 0;
+        let mut after = 0;
         for (header, range) in chunks
             .iter()
             .flat_map(|chunk| stored_batches(chunk, sealed).map_while(Result::ok))
@@ -720,7 +724,8 @@ impl Cleaning {
         chunks: &[Chunk],
         is_sealed: impl Fn(Offset) -> bool,
     ) -> Result<Step, BatchError> {
-        let (before, meter) = (self.at, Meter::start());
+        let before = self.at;
+        let meter = Meter::start();
         'slice: for chunk in chunks {
             for entry in stored_batches(chunk, is_sealed(chunk.base)) {
                 let (header, range) = entry?;

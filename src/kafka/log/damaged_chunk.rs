@@ -30,7 +30,9 @@ pub(super) fn pieces(chunk: &Chunk, sparse: bool, sealed: bool) -> Vec<Piece> {
         None => follow(bytes, sparse),
     };
     let lacks_batches = sums.map_or(sealed, |sums| found.len() < sums.len() / SEAL_BYTES_EACH);
-    let (mut pieces, mut at, mut next) = (Vec::new(), 0, chunk.base);
+    let mut pieces = Vec::new();
+    let mut at = 0;
+    let mut next = chunk.base;
     for (header, range) in found {
         // These are the bytes of another chunk.
         if header.base_offset < next || (range.start == 0) != (header.base_offset == chunk.base) {
@@ -58,10 +60,8 @@ pub(super) fn likely_end(mut bytes: &[u8], mut base: Offset) -> Offset {
             break;
         };
         // A header has the number of its offsets twice, and the damage may be in either field.
-        let (offsets, records) = (
-            i64::from(header.last_offset_delta) + 1,
-            i64::from(header.record_count),
-        );
+        let offsets = i64::from(header.last_offset_delta) + 1;
+        let records = i64::from(header.record_count);
         let is_plausible = |count: &i64| offsets == records || *count <= bytes.len() as i64;
         let count = [offsets, records]
             .into_iter()
@@ -109,10 +109,13 @@ fn search(bytes: &[u8], sums: &[u8]) -> Vec<(BatchHeader, Range<usize>)> {
         .copied()
         .map(u32::from_be_bytes)
         .collect();
-    let (mut found, mut at, mut end) = (Vec::new(), 0, 0);
+    let mut found = Vec::new();
+    let mut at = 0;
+    let mut end = 0;
     while at < bytes.len() {
         let is_listed = |batch: &&[u8]| {
-            let (sum, left) = (sum(batch), sums.get(found.len()..).unwrap_or_default());
+            let sum = sum(batch);
+            let left = sums.get(found.len()..).unwrap_or_default();
             // Damage to a header changes many bits of its checksum. If only one differs, the damage
             // is in the seal.
             let is_next = at == end
@@ -139,7 +142,8 @@ fn search(bytes: &[u8], sums: &[u8]) -> Vec<(BatchHeader, Range<usize>)> {
 
 /// The valid batches, as far as the length of each leads to the next.
 fn follow(bytes: &[u8], sparse: bool) -> Vec<(BatchHeader, Range<usize>)> {
-    let (mut found, mut next) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut next = None;
     for (header, range) in batch::batches(bytes).map_while(Result::ok) {
         let follows = next
             .take()

@@ -267,7 +267,8 @@ impl IoQueue {
                 }) => {
                     self.outstanding.push_back(Outstanding::Append { end });
                     let chunks = chunks.iter().map(PendingChunk::to_chunk).collect();
-                    let (flush, claim) = (self.flush, self.claim);
+                    let flush = self.flush;
+                    let claim = self.claim;
                     ops.push(IoOp::Append {
                         log: self.log,
                         chunks,

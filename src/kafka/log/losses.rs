@@ -83,7 +83,9 @@ impl Losses for PartitionLog {
     }
 
     fn with_abort_markers(&self, mut from: Offset, records: Bytes) -> Bytes {
-        let (mut served, mut copied, mut aborted) = (Vec::new(), 0, None);
+        let mut served = Vec::new();
+        let mut copied = 0;
+        let mut aborted = None;
         for (header, range) in batches(&records).map_while(Result::ok) {
             let gap = std::mem::replace(&mut from, header.next_offset())..header.base_offset;
             if gap.is_empty() {

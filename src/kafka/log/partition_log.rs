@@ -316,7 +316,8 @@ impl PartitionLog {
         let mut next = self.log_end;
         let mut found = Vec::new();
         for (header, range) in valid {
-            let (size, max) = (range.len(), self.config.max_message_bytes);
+            let size = range.len();
+            let max = self.config.max_message_bytes;
             if size > max {
                 return Err(AppendError::RecordTooLarge { size, max });
             }
@@ -519,7 +520,8 @@ impl PartitionLog {
         let (Some(first), Some(last)) = (batches.first(), batches.last()) else {
             return Err(AppendError::NoBatches);
         };
-        let (first_offset, last_offset) = (first.facts.base, last.facts.last());
+        let first_offset = first.facts.base;
+        let last_offset = last.facts.last();
         let size: usize = batches.iter().map(|batch| batch.facts.size).sum();
         let max_timestamp = batches
             .iter()

@@ -195,7 +195,8 @@ impl ProducerState {
                 }
             }
             TxnRole::Marker(marker) => {
-                let (offset, coordinator_epoch) = (batch.base, marker.coordinator_epoch);
+                let offset = batch.base;
+                let coordinator_epoch = marker.coordinator_epoch;
                 entry.last_marker = Some(LastMarker {
                     offset,
                     coordinator_epoch,
@@ -203,7 +204,8 @@ impl ProducerState {
                 // A transaction without records in this log has no effect on it.
                 if let Some(first) = entry.txn_start.take() {
                     self.unstable.end(first, offset);
-                    let (producer_id, committed) = (producer.id, marker.commit);
+                    let producer_id = producer.id;
+                    let committed = marker.commit;
                     ended = Some(EndedTxn {
                         producer_id,
                         first,
@@ -323,7 +325,8 @@ impl ProducerState {
             let mut entry = ProducerEntry::new(epoch, reader.i64()?);
             if with_txns {
                 entry.txn_start = present(reader.i64()?);
-                let (offset, coordinator_epoch) = (present(reader.i64()?), reader.i32()?);
+                let offset = present(reader.i64()?);
+                let coordinator_epoch = reader.i32()?;
                 entry.last_marker = offset.map(|offset| LastMarker {
                     offset,
                     coordinator_epoch,

@@ -45,10 +45,8 @@ impl PartitionLog {
         if let Some(bytes) = self.tail.read(from, up_to, bytes_max, min_one) {
             return Ok(bytes);
         }
-        let (up_to, chunks) = (
-            up_to.min(self.stored_end()),
-            &self.without_superseded(chunks),
-        );
+        let up_to = up_to.min(self.stored_end());
+        let chunks = &self.without_superseded(chunks);
         let mut picked = Picked {
             at: from,
             size: 0,
@@ -90,8 +88,10 @@ impl PartitionLog {
         bytes_max: usize,
         min_one: bool,
     ) -> Result<Bytes, Damaged> {
-        let (mut at, mut size, mut batches, mut follows_damage) =
-            (wanted.start, 0, Vec::new(), false);
+        let mut at = wanted.start;
+        let mut size = 0;
+        let mut batches = Vec::new();
+        let mut follows_damage = false;
         let pieces = |chunk| {
             self.pieces_of(chunk)
                 .into_iter()

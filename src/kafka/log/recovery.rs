@@ -663,7 +663,9 @@ struct Rows {
 
 impl Rows {
     fn read(rows: &[SegmentRow], now: Instant) -> Rows {
-        let (mut found, mut is_current, mut end) = (Rows::default(), false, None);
+        let mut found = Rows::default();
+        let mut is_current = false;
+        let mut end = None;
         for row in rows {
             if let Some(missing) = end.take().filter(|end| *end < row.base) {
                 found.segments.push(unknown_segment(missing, now));

@@ -36,7 +36,8 @@ impl PartitionLog {
         if !self.config.delete {
             return None;
         }
-        let (from, bytes_before) = (self.log_start, self.size_bytes());
+        let from = self.log_start;
+        let bytes_before = self.size_bytes();
         let mut excess = self
             .config
             .retention_bytes

@@ -404,7 +404,8 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
     }
     let mut trailer = None;
     if version == ROW_VERSION_WITH_CHECKPOINT {
-        let (at, size) = (Offset(reader.i64()?), reader.u32()? as usize);
+        let at = Offset(reader.i64()?);
+        let size = reader.u32()? as usize;
         let producers = Bytes::copy_from_slice(reader.slice(size)?);
         trailer = Some(Trailer::Checkpoint(Checkpoint {
             at,

@@ -33,7 +33,9 @@ pub(super) struct TailChunk {
 impl TailChunk {
     /// A chunk of one batch.
     pub fn new(batch: Batch, starts_segment: bool) -> TailChunk {
-        let (base, next, size) = (batch.facts.base, batch.facts.next, batch.facts.size);
+        let base = batch.facts.base;
+        let next = batch.facts.next;
+        let size = batch.facts.size;
         TailChunk {
             base,
             next,

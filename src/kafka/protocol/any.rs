@@ -84,8 +84,9 @@ impl AnyFrame {
             return Err(malformed("the request is larger than 512 KiB"));
         }
         let (header, rest) = wire::read_request_header(frame)?;
-        let (api, version, correlation_id) =
-            (api?, header.request_api_version, header.correlation_id);
+        let api = api?;
+        let version = header.request_api_version;
+        let correlation_id = header.correlation_id;
         if !(api.versions.0..=api.versions.1).contains(&version) {
             return Err(malformed("the version is not served"));
         }

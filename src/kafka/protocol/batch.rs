@@ -91,7 +91,8 @@ impl BatchError {
                 coded!("batchMagic", "magic {magic} is not served, only 2", magic)
             }
             BatchError::Crc { stored, computed } => {
-                let (stored, computed) = (format!("{stored:08x}"), format!("{computed:08x}"));
+                let stored = format!("{stored:08x}");
+                let computed = format!("{computed:08x}");
                 coded!(
                     "batchCrc",
                     "the checksum is {stored}, the bytes give {computed}",

@@ -219,10 +219,8 @@ mod tests {
             let after = rewritten(&before, 10_000, |record| {
                 record.key.as_deref() != Some(b"b")
             });
-            let (old, new) = (
-                BatchHeader::parse(&before).unwrap(),
-                validate_stored(&after).unwrap(),
-            );
+            let old = BatchHeader::parse(&before).unwrap();
+            let new = validate_stored(&after).unwrap();
             assert_eq!(
                 (new.base_offset, new.next_offset()),
                 (old.base_offset, old.next_offset())

@@ -156,7 +156,8 @@ mod tests {
     fn topics_are_read_from_every_version_with_or_without_its_new_fields() {
         let topics = [0, 0, 0, 1, 0, 1, b't', 0xff, 0xff, 0xff, 0xff];
         let owned = [0, 0, 0, 1, 0, 1, b't', 0, 0, 0, 1, 0, 0, 0, 2];
-        let (generation, rack) = ([0, 0, 0, 7], [0, 1, b'r']);
+        let generation = [0, 0, 0, 7];
+        let rack = [0, 1, b'r'];
         for (version, added) in [
             (0, vec![]),
             (1, vec![]),

@@ -170,14 +170,16 @@ impl ControlRecord {
 }
 
 fn read_voter(r: &mut Reader<'_>) -> Result<Voter, Malformed> {
-    let (id, directory) = (BrokerId(r.i32()?), r.uuid()?);
+    let id = BrokerId(r.i32()?);
+    let directory = r.uuid()?;
     let endpoints = r.array(|r| {
         r.string()?;
         let place = (r.string()?, r.u16()?);
         r.tagged()?;
         Ok(place)
     })?;
-    let (_min, _max) = (r.i16()?, r.i16()?);
+    let _min = r.i16()?;
+    let _max = r.i16()?;
     r.tagged()?;
     r.tagged()?;
     Ok(Voter {

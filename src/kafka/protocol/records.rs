@@ -128,7 +128,8 @@ pub fn check_records(batch: &Bytes) -> Result<CheckedRecords, BatchError> {
     let mut reader = Reader::new(&body);
     let mut next = None;
     let mut all_keyed = true;
-    let (mut min_timestamp, mut max_timestamp) = (i64::MAX, -1);
+    let mut min_timestamp = i64::MAX;
+    let mut max_timestamp = -1;
     for _ in 0..header.record_count {
         let record = reader.record(&header, |_, _| ())?;
         if next.is_some_and(|next| next != record.offset) {

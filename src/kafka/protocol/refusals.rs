@@ -101,8 +101,9 @@ impl Refuse for AlterUserScramCredentialsRequest {
     type Answer = AlterUserScramCredentialsResponse;
 
     fn refuse(&self, _: i16, error: ErrorCode, message: &str) -> Self::Answer {
-        let (error_code, error_message, mut seen) =
-            (error.code(), Some(text(message)), SortedSet::new());
+        let error_code = error.code();
+        let error_message = Some(text(message));
+        let mut seen = SortedSet::new();
         let refused = AlterUserScramCredentialsResult {
             error_code,
             error_message,

@@ -112,7 +112,8 @@ impl std::fmt::Debug for Wire {
 /// Reads a request frame (without its length prefix).
 pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
     let (header, body) = read_request_header(frame)?;
-    let (version, correlation_id) = (header.request_api_version, header.correlation_id);
+    let version = header.request_api_version;
+    let correlation_id = header.correlation_id;
     let key =
         ApiKey::try_from(header.request_api_key).map_err(|()| unknown(header.request_api_key))?;
     let (min, max) = supported_versions(key);

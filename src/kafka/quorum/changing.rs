@@ -38,7 +38,8 @@ impl Role {
         now: Instant,
         body: &AddRaftVoterRequest,
     ) -> Result<NewVoters, ErrorCode> {
-        let (id, directory) = (BrokerId(body.voter_id), body.voter_directory_id);
+        let id = BrokerId(body.voter_id);
+        let directory = body.voter_directory_id;
         if node.is_other_cluster(body.cluster_id.as_ref()) {
             return Err(ErrorCode::InconsistentClusterId);
         }
@@ -76,7 +77,8 @@ impl Role {
         node: &Node,
         body: &RemoveRaftVoterRequest,
     ) -> Result<NewVoters, ErrorCode> {
-        let (id, directory) = (BrokerId(body.voter_id), body.voter_directory_id);
+        let id = BrokerId(body.voter_id);
+        let directory = body.voter_directory_id;
         if node.is_other_cluster(body.cluster_id.as_ref()) {
             return Err(ErrorCode::InconsistentClusterId);
         }
@@ -100,7 +102,8 @@ impl Role {
         node: &Node,
         body: &UpdateRaftVoterRequest,
     ) -> Result<NewVoters, ErrorCode> {
-        let (id, directory) = (BrokerId(body.voter_id), body.voter_directory_id);
+        let id = BrokerId(body.voter_id);
+        let directory = body.voter_directory_id;
         if node.is_other_cluster(body.cluster_id.as_ref()) {
             return Err(ErrorCode::InconsistentClusterId);
         }
@@ -144,7 +147,8 @@ impl Role {
         kind: Kind,
         asked: Result<NewVoters, ErrorCode>,
     ) {
-        let (turn, token) = (&mut call.turn, call.token);
+        let turn = &mut call.turn;
+        let token = call.token;
         let begun = asked.and_then(
             |NewVoters {
                  voters,

@@ -30,7 +30,9 @@ fn describe_quorum(
     }
     let skew = turn.fx.skew();
     let error = (!node.is_leader()).then_some(ErrorCode::NotLeaderOrFollower);
-    let (mut voters, mut observers, mut nodes) = (Vec::new(), Vec::new(), Vec::new());
+    let mut voters = Vec::new();
+    let mut observers = Vec::new();
+    let mut nodes = Vec::new();
     if let Role::Leader(leadership) = role {
         for voter in &node.voters.list(node.own_voter()) {
             voters.push(match leadership.replica_of_voter(node, voter.id) {

@@ -99,10 +99,8 @@ impl Role {
         turn: &mut Turn<'_>,
         asked: &vote_request::PartitionData,
     ) -> Result<bool, ErrorCode> {
-        let (candidate, epoch) = (
-            BrokerId(asked.replica_id.0),
-            LeaderEpoch(asked.replica_epoch),
-        );
+        let candidate = BrokerId(asked.replica_id.0);
+        let epoch = LeaderEpoch(asked.replica_epoch);
         // The candidate may be missing from this node's set of voters: the log here may not have
         // the newest set yet.
         if !node.is_asked_as(asked.voter_directory_id) {
@@ -179,7 +177,8 @@ impl Role {
         if learned || !current {
             return;
         }
-        let (needed, voters) = (node.votes_needed(), node.voters.ids().len());
+        let needed = node.votes_needed();
+        let voters = node.voters.ids().len();
         let backoff = 1 + node
             .rng
             .below(node.config.quorum_election_backoff_max().as_millis() as u64);
@@ -242,18 +241,14 @@ impl Role {
             return;
         }
         let granted: Vec<BrokerId> = candidacy.granted.iter().copied().collect();
-        let (start, fetch_timeout) = (
-            node.log.log_end_offset(),
-            node.config.quorum_fetch_timeout(),
-        );
+        let start = node.log.log_end_offset();
+        let fetch_timeout = node.config.quorum_fetch_timeout();
         self.enter(
             node,
             Role::Leader(Leadership::new(turn.now, start, fetch_timeout)),
         );
-        let (timestamp, voters) = (
-            turn.date().as_timestamp(),
-            node.voters.ids().collect::<Vec<_>>(),
-        );
+        let timestamp = turn.date().as_timestamp();
+        let voters = node.voters.ids().collect::<Vec<_>>();
         let mut batch = leader_change(timestamp, node.id, &voters, &granted).to_vec();
         if node.voters.latest().is_none() {
             // From this record on the log names the voters, and the configuration no longer counts.

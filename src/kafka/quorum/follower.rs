@@ -136,7 +136,8 @@ impl Following {
         if node.end_restart(turn) {
             return self.fetch(node, turn);
         }
-        let (snapshot, diverging) = (&partition.snapshot_id, &partition.diverging_epoch);
+        let snapshot = &partition.snapshot_id;
+        let diverging = &partition.diverging_epoch;
         if snapshot.end_offset >= 0 && snapshot.epoch >= 0 {
             let id = SnapshotId {
                 end: Offset(snapshot.end_offset),

@@ -243,7 +243,8 @@ impl Quorum {
 
     /// Writes a snapshot of everything replayed so far. `values` are the values of its records.
     pub fn write_snapshot(&mut self, turn: &mut Turn<'_>, values: Vec<Bytes>) {
-        let (node, end) = (&mut self.node, self.replay.at);
+        let node = &mut self.node;
+        let end = self.replay.at;
         let id = SnapshotId {
             epoch: node.epoch_before(end),
             end,
@@ -472,7 +473,9 @@ impl Quorum {
             announced,
             ..
         } = self;
-        let (role, epoch, leader) = (role.name(node), node.state.epoch, node.leader);
+        let role = role.name(node);
+        let epoch = node.state.epoch;
+        let leader = node.leader;
         if announced.role != Some((role, epoch, leader)) {
             announced.role = Some((role, epoch, leader));
             turn.fx.event(ClusterEvent::QuorumRole {

@@ -244,7 +244,8 @@ impl Node {
     pub(super) fn persist(&mut self, turn: &mut Turn<'_>) {
         // Flushed to the disk, like the log's appends: Raft relies on nodes that forget neither
         // their vote nor their log.
-        let (key, value) = (QUORUM_STATE_KEY.to_owned(), self.state.encode());
+        let key = QUORUM_STATE_KEY.to_owned();
+        let value = self.state.encode();
         self.ios.submit(
             turn,
             IoFor::State,

@@ -63,10 +63,8 @@ impl Role {
             Ok(leadership) => leadership,
             Err(error) => return node.reply(turn, token, refusal(node, error)),
         };
-        let (from, last_epoch) = (
-            Offset(asked.fetch_offset),
-            LeaderEpoch(asked.last_fetched_epoch),
-        );
+        let from = Offset(asked.fetch_offset);
+        let last_epoch = LeaderEpoch(asked.last_fetched_epoch);
         let id = BrokerId(body.replica_state.replica_id.0);
         let before = leadership
             .replicas
@@ -203,7 +201,8 @@ pub(super) fn answer_from_storage(
 impl Leadership {
     /// Answers the parked fetches for which there is something new, or whose wait is over.
     pub(super) fn answer_parked(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
-        let (end, high_watermark) = (node.log.log_end_offset(), node.high_watermark);
+        let end = node.log.log_end_offset();
+        let high_watermark = node.high_watermark;
         let is_due = |parked: &ParkedFetch| {
             let told = self.replicas.get(&parked.replica);
             let news =

@@ -92,7 +92,9 @@ impl Snapshot {
 
     /// Reads a snapshot from bytes of storage or another node; `None` if it is not complete.
     pub(super) fn read(id: SnapshotId, bytes: Bytes) -> Option<Snapshot> {
-        let (mut voters, mut begun, mut ended) = (None, false, false);
+        let mut voters = None;
+        let mut begun = false;
+        let mut ended = false;
         for entry in batches(&bytes) {
             let (header, range) = entry.ok()?;
             let batch = bytes.slice(range);
@@ -195,13 +197,11 @@ mod tests {
 
     #[test]
     fn a_row_is_read_as_it_was_written() {
-        let (id, start) = (
-            SnapshotId {
-                epoch: 3.into(),
-                end: 70.into(),
-            },
-            SnapshotId::default(),
-        );
+        let id = SnapshotId {
+            epoch: 3.into(),
+            end: 70.into(),
+        };
+        let start = SnapshotId::default();
         assert_eq!(read_row(&row(id, 12, start)), Ok((id, 12, start)));
         assert_eq!(row(id, 12, start).len(), 38);
         let version_0 = [&[0, 0], &row(id, 12, start)[2..34]].concat();

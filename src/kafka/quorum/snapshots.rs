@@ -117,10 +117,8 @@ impl Snapshots {
 
     /// True if the log continues the snapshot that was opened, or begins at offset 0 without one.
     pub(super) fn fit(&self, log: &PartitionLog) -> bool {
-        let (start, id) = (
-            self.start.unwrap_or_default(),
-            self.latest().map(|found| found.id).unwrap_or_default(),
-        );
+        let start = self.start.unwrap_or_default();
+        let id = self.latest().map(|found| found.id).unwrap_or_default();
         // A fetched snapshot replaces the whole log. The node's own was made from records that the
         // log still has.
         let has_records = start.end < id.end
@@ -296,7 +294,8 @@ impl Snapshots {
             fetched,
             ..
         } = writing;
-        let (id, bytes) = (snapshot.id, snapshot.bytes.len());
+        let id = snapshot.id;
+        let bytes = snapshot.bytes.len();
         self.next_base = base.plus(bytes as i64);
         self.start = Some(start).filter(|start| start.end > Offset::ZERO);
         self.made_at = turn.now;
@@ -310,7 +309,9 @@ impl Snapshots {
             before: base,
         };
         ios.submit(turn, IoFor::Snapshots, delete);
-        let (end, epoch, bytes) = (id.end, id.epoch, bytes as u64);
+        let end = id.end;
+        let epoch = id.epoch;
+        let bytes = bytes as u64;
         turn.fx.event(ClusterEvent::MetadataSnapshot {
             end,
             epoch,

@@ -40,7 +40,8 @@ impl QuorumState {
     pub fn decode(bytes: &[u8]) -> Option<QuorumState> {
         let read = |mut r: Reader<'_>| -> Result<QuorumState, Malformed> {
             let version = r.i16()?;
-            let (epoch, vote) = (LeaderEpoch(r.i32()?), r.i32()?);
+            let epoch = LeaderEpoch(r.i32()?);
+            let vote = r.i32()?;
             let directory = match version {
                 0 => Uuid::nil(),
                 1 => r.uuid()?,

@@ -144,7 +144,8 @@ fn log_config() -> LogConfig {
 }
 
 fn report(turn: &mut Turn<'_>, end: Offset, bytes_cut: u64, why: Coded) {
-    let (topic, partition) = (TopicName::from(METADATA_TOPIC), PartitionIndex(0));
+    let topic = TopicName::from(METADATA_TOPIC);
+    let partition = PartitionIndex(0);
     turn.fx
         .event_because(why, |reason| ClusterEvent::LogRecovered {
             topic,

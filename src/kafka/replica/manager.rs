@@ -335,7 +335,8 @@ impl ReplicaManager {
         // Writes that have succeeded one after another share their `finish`.
         let mut is_unfinished = false;
         while let Some((io, result)) = self.pacing.next_result(turn.now) {
-            let (meter, purpose) = (Meter::start(), self.replicas.ios.ended(io));
+            let meter = Meter::start();
+            let purpose = self.replicas.ios.ended(io);
             // A log's own reads follow each other without waiting for a client.
             let bytes = match (purpose, &result) {
                 (Some(IoFor::Log { .. } | IoFor::Lookup(_)), IoResult::Read(chunks)) => {

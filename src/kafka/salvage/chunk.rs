@@ -56,8 +56,11 @@ impl Contents {
         } else {
             seals(bytes)
         };
-        let (first, mut budget) = (self.batches.len(), bytes.len().saturating_mul(RECHECKS_MAX));
-        let (mut at, mut read_to, mut next) = (0, 0, *base);
+        let first = self.batches.len();
+        let mut budget = bytes.len().saturating_mul(RECHECKS_MAX);
+        let mut at = 0;
+        let mut read_to = 0;
+        let mut next = *base;
         let mut previous_sum = None::<usize>;
         while at < bytes.len() && budget > 0 {
             let Some((header, batch)) = batch_at(bytes, at) else {
@@ -136,7 +139,8 @@ fn sum_of<'a>(sums: &'a [Sum], batch: &[u8], at: usize) -> Option<&'a Sum> {
 
 /// The checksums in all seals, sorted, and the position after the last seal.
 fn seals(bytes: &[u8]) -> (Vec<Sum>, usize) {
-    let (mut sums, mut end) = (Vec::new(), 0);
+    let mut sums = Vec::new();
+    let mut end = 0;
     for (at, _) in bytes
         .windows(SEAL_MARK.len())
         .enumerate()
@@ -178,7 +182,8 @@ fn is_seal_of(batches: &[Batch], rest: &[u8]) -> bool {
 /// The base and the size of the chunk whose head `bytes` begin with.
 pub fn head_of(bytes: &[u8]) -> Option<(Offset, usize)> {
     let mut head = bytes.get(..HEAD_BYTES)?;
-    let (base, size) = (Offset(head.get_i64()), head.get_u32() as usize);
+    let base = Offset(head.get_i64());
+    let size = head.get_u32() as usize;
     let is_plausible = size > 0 && (Offset(-1)..OFFSETS.end).contains(&base);
     (is_plausible && head.get_u32() == crc32c(&bytes[..12])).then_some((base, size))
 }
@@ -186,7 +191,9 @@ pub fn head_of(bytes: &[u8]) -> Option<(Offset, usize)> {
 /// The chunks in a part of a data file, each with the range that it takes. Bytes without a head get
 /// the base of the chunk before them, or else `first`.
 pub fn chunks_in(bytes: &Bytes, first: Offset) -> Vec<(Chunk, Range<usize>)> {
-    let (mut found, mut at, mut base) = (Vec::new(), 0, first);
+    let mut found = Vec::new();
+    let mut at = 0;
+    let mut base = first;
     while at < bytes.len() {
         let contents = match head_of(&bytes[at..]) {
             Some((own, size)) => {

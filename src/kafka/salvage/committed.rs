@@ -42,7 +42,8 @@ impl<'a> Committed<'a> {
 
     pub async fn next(&mut self, host: &impl Host) -> Result<Option<Batch>, Stopped> {
         while let Some(batch) = self.merge.next(host).await? {
-            let (header, base) = (&batch.header, batch.header.base_offset);
+            let header = &batch.header;
+            let base = batch.header.base_offset;
             if header.is_control() || header.record_count == 0 {
                 continue;
             }
@@ -101,7 +102,8 @@ impl<'a> Committed<'a> {
     }
 
     async fn look_ahead(&self, host: &impl Host, first: Batch) -> Result<LeftOut, Stopped> {
-        let (mut merge, mut next) = (self.merge.clone(), Some(first));
+        let mut merge = self.merge.clone();
+        let mut next = Some(first);
         let (mut open, mut left_out) =
             (BTreeMap::<ProducerId, Range<Offset>>::new(), LeftOut::new());
         let mut leave_out = |producer, offsets: Range<Offset>, why| {

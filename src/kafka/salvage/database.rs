@@ -44,7 +44,8 @@ impl Survey {
         broker: BrokerId,
         rows: &[Row],
     ) -> Result<(), Stopped> {
-        let (mut entries, mut numbers) = (Vec::new(), None::<[Offset; 2]>);
+        let mut entries = Vec::new();
+        let mut numbers = None::<[Offset; 2]>;
         let mut is_sound = !rows.is_empty();
         for row in rows {
             let base = Offset(row.base).clamp(OFFSETS.start, OFFSETS.end);
@@ -94,7 +95,8 @@ impl Survey {
 
     /// Returns false if an entry is damaged.
     fn replay(&mut self, broker: BrokerId, entries: Vec<Bytes>) -> bool {
-        let (mut unmoved, mut damaged) = (MemoryStorage::default(), Vec::new());
+        let mut unmoved = MemoryStorage::default();
+        let mut damaged = Vec::new();
         for entry in entries {
             let changes = decode_entry(&entry);
             damaged.extend(changes.is_empty().then_some(entry));
@@ -126,15 +128,14 @@ impl Survey {
             },
             true,
         );
-        let (mut listed_to, mut previous) = (0, None);
+        let mut listed_to = 0;
+        let mut previous = None;
         for batches in contents
             .batches
             .chunk_by(|a, b| a.bytes.as_ptr_range().end == b.bytes.as_ptr())
         {
-            let (base, start) = (
-                batches[0].header.base_offset,
-                batches[0].bytes.as_ptr().addr() - entry.as_ptr().addr(),
-            );
+            let base = batches[0].header.base_offset;
+            let start = batches[0].bytes.as_ptr().addr() - entry.as_ptr().addr();
             let size = batches
                 .iter()
                 .map(|batch| batch.bytes.len() + 4)

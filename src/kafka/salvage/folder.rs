@@ -175,7 +175,8 @@ impl Index {
 /// The size of the index entry with which `bytes` begin, if it is whole.
 fn entry_size(bytes: &[u8]) -> Option<usize> {
     let (mut head, rest) = bytes.split_at_checked(ENTRY_HEAD_BYTES)?;
-    let (body, sum) = (rest.get(..head.get_u32() as usize)?, head.get_u32());
+    let body = rest.get(..head.get_u32() as usize)?;
+    let sum = head.get_u32();
     (!body.is_empty() && head.get_u32() == crc32c(&bytes[..8]) && crc32c(body) == sum)
         .then_some(ENTRY_HEAD_BYTES + body.len())
 }
@@ -206,7 +207,8 @@ pub fn log_of(bytes: &[u8; 20]) -> LogId {
 
 /// The parts of `whole` that no range in `taken` has.
 fn outside(whole: Range<u32>, taken: &BTreeMap<u32, u32>) -> Vec<Range<u32>> {
-    let (mut parts, mut at) = (Vec::new(), whole.start);
+    let mut parts = Vec::new();
+    let mut at = whole.start;
     for (&start, &end) in taken.range(..whole.end) {
         parts.push(at..start);
         at = at.max(end);

@@ -176,7 +176,8 @@ impl<'a> Merge<'a> {
             );
         }
         for batch in contents.batches {
-            let (header, base) = (&batch.header, batch.header.base_offset);
+            let header = &batch.header;
+            let base = batch.header.base_offset;
             let is_outdated = self.cleanest.is_some_and(|(to, broker)| {
                 let is_own = broker == span.broker && span.standing == Standing::Indexed;
                 !is_own && base < to && sparse_end(&self.sparse[&broker], base).is_some()
@@ -204,7 +205,9 @@ impl<'a> Merge<'a> {
         next: Option<Offset>,
     ) -> Result<(), Stopped> {
         let offsets = segment.base..next.unwrap_or(Offset(i64::MAX));
-        let (mut size, mut end, mut is_damaged) = (0, segment.base, false);
+        let mut size = 0;
+        let mut end = segment.base;
+        let mut is_damaged = false;
         let below = &self.spans[self.spans.partition_point(|span| span.first >= offsets.end)..];
         for span in below
             .iter()
@@ -241,7 +244,8 @@ impl<'a> Merge<'a> {
 
     /// The parts of a range without batches that neither retention nor compaction explains.
     fn lost(&self, range: Range<Offset>) -> Vec<Range<Offset>> {
-        let (mut lost, mut at) = (Vec::new(), range.start.max(self.retained_from));
+        let mut lost = Vec::new();
+        let mut at = range.start.max(self.retained_from);
         while at < range.end {
             at = self
                 .sparse

@@ -41,10 +41,13 @@ impl Metadata {
     /// Replays the snapshots, and then the whole log. Records that a snapshot already has lead to
     /// the same state again.
     pub async fn read(host: &impl Host, survey: &Survey) -> Result<Metadata, Stopped> {
-        let (mut metadata, none) = (Metadata::default(), Log::default());
+        let mut metadata = Metadata::default();
+        let none = Log::default();
         let log = survey.logs.get(&LogId::METADATA).unwrap_or(&none);
         let stored = survey.logs.get(&LogId::SNAPSHOTS).unwrap_or(&none);
-        let (start, mut snapshots, mut covered) = (log.start(), Vec::new(), Offset::ZERO);
+        let start = log.start();
+        let mut snapshots = Vec::new();
+        let mut covered = Offset::ZERO;
         for broker in &survey.brokers {
             let mut chunks = BTreeMap::new();
             for span in stored.live_spans().filter(|span| span.broker == *broker) {
@@ -157,8 +160,10 @@ impl Metadata {
 }
 
 fn snapshots_in(bytes: &Bytes) -> Vec<Snapshot> {
-    let (mut found, mut open) = (Vec::new(), Snapshot::default());
-    let (mut at, mut is_unbroken) = (0, false);
+    let mut found = Vec::new();
+    let mut open = Snapshot::default();
+    let mut at = 0;
+    let mut is_unbroken = false;
     while at < bytes.len() {
         let read = batch_at(bytes, at)
             .and_then(|(header, batch)| Some((header, decode_records(&batch).ok()?, batch)));

@@ -148,7 +148,8 @@ impl Survey {
         border: &Border,
     ) -> Result<Option<LogId>, Stopped> {
         for (id, _) in border.beginning.iter().filter(|(_, crc)| *crc == first.crc) {
-            let (known, own) = (&self.logs[id].spans, &spans[0]);
+            let known = &self.logs[id].spans;
+            let own = &spans[0];
             // Two partitions may begin with equal batches. Only the write-ahead log repeats a
             // broker's chunks.
             let is_taken = !matches!(own.place, Place::Memory(_))

@@ -44,7 +44,8 @@ pub struct Queues {
 impl Queues {
     pub fn apply(&mut self, record: &Record) {
         self.timestamp = record.timestamp;
-        let (mut key, mut value) = (record.key.clone().unwrap_or_default(), record.value.clone());
+        let mut key = record.key.clone().unwrap_or_default();
+        let mut value = record.value.clone();
         if let Some(original) = record::original_key(&key) {
             (key, value) = (original, value.as_deref().map(record::original));
         }
@@ -98,10 +99,8 @@ impl Queues {
     /// A batch that defines the lost queues and vhosts again. The queue server would delete their
     /// messages.
     pub fn definitions(&self) -> Option<Bytes> {
-        let (mut batch, mut vhosts) = (
-            BatchBuilder::new(BatchOptions::default()),
-            self.vhosts_used.clone(),
-        );
+        let mut batch = BatchBuilder::new(BatchOptions::default());
+        let mut vhosts = self.vhosts_used.clone();
         let mut push =
             |key: &[u8], value: &[u8]| batch.push(self.timestamp, Some(key), Some(value), &[]);
         for (id, name) in self.undefined() {

@@ -136,10 +136,8 @@ impl Salvage {
             (SHARES_TOPIC.name, Coordinators::apply_share),
         ];
         for (name, apply) in readers {
-            let (mut ids, committing) = (
-                internal.remove(name).unwrap_or_default(),
-                self.coordinators.committing(),
-            );
+            let mut ids = internal.remove(name).unwrap_or_default();
+            let committing = self.coordinators.committing();
             // What an index lacks is newer than what it has.
             ids.sort_by_key(|id| is_invented(*id));
             for topic_id in ids {
@@ -252,17 +250,16 @@ impl Salvage {
             if name.as_str() == QUEUES_TOPIC && configs.is_empty() {
                 configs.extend(tabmq_files::journal::topic_configs());
             }
-            let (mut partitions, mut replication_factor) = (Vec::new(), 1);
+            let mut partitions = Vec::new();
+            let mut replication_factor = 1;
             for partition in
                 (0..=logs.keys().next_back().map_or(0, |last| last.0)).map(PartitionIndex)
             {
-                let (id, log) = (
-                    LogId {
-                        topic_id,
-                        partition,
-                    },
-                    logs.remove(&partition).unwrap_or_default(),
-                );
+                let id = LogId {
+                    topic_id,
+                    partition,
+                };
+                let log = logs.remove(&partition).unwrap_or_default();
                 replication_factor =
                     replication_factor.max(match self.metadata.partitions.get(&id) {
                         Some(state) => state.replicas.len().saturating_sub(state.removing.len()),
@@ -289,7 +286,8 @@ impl Salvage {
         id: LogId,
         log: &Log,
     ) -> Result<PartitionEntry, Stopped> {
-        let (mut merge, is_of_queues) = (Merge::new(host, log).await?, topic == QUEUES_TOPIC);
+        let mut merge = Merge::new(host, log).await?;
+        let is_of_queues = topic == QUEUES_TOPIC;
         if is_of_queues {
             let mut trial = merge.clone();
             while trial.next(host).await?.is_some() {}
@@ -366,10 +364,8 @@ impl Salvage {
     /// The topic of a reader's position, and its offset. Beyond the end, the reader would skip new
     /// records.
     fn position(&self, log: LogId, offset: Offset) -> Option<(String, Offset)> {
-        let (name, end) = (
-            self.metadata.names.get(&log.topic_id)?,
-            self.ends.get(&log)?,
-        );
+        let name = self.metadata.names.get(&log.topic_id)?;
+        let end = self.ends.get(&log)?;
         (offset >= Offset::ZERO).then(|| (name.to_string(), offset.min(*end)))
     }
 

@@ -129,10 +129,8 @@ fn log_of(replicas: &[&[Chunk]]) -> Log {
 /// The values, and then each gap.
 fn saved_with(log: &Log, committing: &BTreeSet<ProducerId>) -> String {
     let read = async {
-        let (mut batches, mut values) = (
-            Committed::new(Merge::new(&NoFiles, log).await?, committing),
-            Vec::new(),
-        );
+        let mut batches = Committed::new(Merge::new(&NoFiles, log).await?, committing);
+        let mut values = Vec::new();
         batches
             .replay(&NoFiles, &mut |record| values.extend(record.value.unwrap()))
             .await?;
@@ -158,7 +156,8 @@ fn saved(replicas: &[&[Chunk]]) -> String {
 
 #[test]
 fn any_flipped_bit_costs_at_most_its_batch_and_nothing_beside_a_replica() {
-    let (chunk, size) = (sealed(&batches("abc")), batches("a")[0].len());
+    let chunk = sealed(&batches("abc"));
+    let size = batches("a")[0].len();
     for bit in 0..8 * chunk.bytes.len() {
         let found = saved(&[&[flipped(&chunk, bit)]]);
         let without = ["bc 0..1", "ac 1..2", "ab 2..", "abc"][bit / 8 / size];
@@ -173,15 +172,14 @@ fn any_flipped_bit_costs_at_most_its_batch_and_nothing_beside_a_replica() {
 
 #[test]
 fn a_chunk_that_is_cut_anywhere_keeps_its_whole_batches_and_reports_the_rest() {
-    let (chunk, size) = (sealed(&batches("abc")), batches("a")[0].len());
+    let chunk = sealed(&batches("abc"));
+    let size = batches("a")[0].len();
     for end in 0..3 * size {
-        let (cut, whole) = (
-            Chunk {
-                base: chunk.base,
-                bytes: chunk.bytes.slice(..end),
-            },
-            end / size,
-        );
+        let cut = Chunk {
+            base: chunk.base,
+            bytes: chunk.bytes.slice(..end),
+        };
+        let whole = end / size;
         assert_eq!(saved(&[&[cut]]), format!("{} {whole}..", &"abc"[..whole]));
     }
 }
@@ -215,10 +213,8 @@ fn replicas_fill_each_others_gaps() {
 
 #[test]
 fn the_latest_epoch_wins_over_a_longer_log_even_where_it_is_damaged() {
-    let (old, new) = (
-        [sealed(&batches("abcde"))],
-        vec![batch(0, 1, "a"), batch(1, 2, "x"), batch(2, 2, "y")],
-    );
+    let old = [sealed(&batches("abcde"))];
+    let new = vec![batch(0, 1, "a"), batch(1, 2, "x"), batch(2, 2, "y")];
     assert_eq!(saved(&[&old, &[sealed(&new)]]), "axy");
     assert_eq!(saved(&[&[sealed(&new)], &old]), "axy");
     assert_eq!(saved(&[&old, &[damaged(new, 1)]]), "ay 1..2");

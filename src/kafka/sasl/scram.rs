@@ -138,10 +138,12 @@ mod tests {
         let salt = "W22ZaJ0SNY7soEsUEjb6gQ==";
         let message =
             format!("n=user,r=rOprNGfwEbeRWgbNEkqO,r={nonce},s={salt},i=4096,c=biws,r={nonce}");
-        let (scram, message) = (ScramMechanism::Sha256, message.as_bytes());
+        let scram = ScramMechanism::Sha256;
+        let message = message.as_bytes();
         let salted =
             scram.salted_password(&Secret::new("pencil"), &from_base64(salt).unwrap(), 4096);
-        let (keys, proof) = (scram.keys(&salted), scram.client_proof(&salted, message));
+        let keys = scram.keys(&salted);
+        let proof = scram.client_proof(&salted, message);
         assert_eq!(
             to_base64(&proof),
             "dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ="

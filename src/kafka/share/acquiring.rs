@@ -54,8 +54,12 @@ impl Shares {
         if ends.is_empty() {
             ends = self.unread_partitions(cx, session, fetch);
         }
-        let (mut offers, mut has_skipped) = (Vec::new(), false);
-        let (mut left, mut bytes, mut reads, mut is_full) = (fetch.records_max, 0, 0, false);
+        let mut offers = Vec::new();
+        let mut has_skipped = false;
+        let mut left = fetch.records_max;
+        let mut bytes = 0;
+        let mut reads = 0;
+        let mut is_full = false;
         for (key, end) in &ends {
             if is_full || reads == READS_MAX || (left <= 0 && bytes >= fetch.bytes_min) {
                 break;
@@ -125,7 +129,8 @@ impl Shares {
         member: &SessionKey,
         fetch: &Fetch,
     ) -> Vec<(ShareKey, i64)> {
-        let (mut cached, mut others) = (Vec::new(), Vec::new());
+        let mut cached = Vec::new();
+        let mut others = Vec::new();
         let has_spare = self.cached_bytes <= SPARE_BYTES;
         let Some(session) = self.sessions.get_mut(member) else {
             return Vec::new();
@@ -135,7 +140,8 @@ impl Shares {
             .collect();
         let before = logs.partition_point(|log| Some(*log) < fetch.first);
         logs.rotate_left(before);
-        let (group, mut stay) = (member.0.as_str(), Vec::new());
+        let group = member.0.as_str();
+        let mut stay = Vec::new();
         for log in logs {
             let Some((_, _, high_watermark)) = cx
                 .replicas
@@ -213,7 +219,9 @@ impl Shares {
             let Some(records) = &mut shared.records else {
                 continue;
             };
-            let (config, exactly, together) = (&shared.config, fetch.exactly, fetch.batch_size);
+            let config = &shared.config;
+            let exactly = fetch.exactly;
+            let together = fetch.batch_size;
             let offsets: Vec<(i64, i64)> = shared
                 .cache
                 .batches(&stretch)
@@ -337,10 +345,8 @@ impl Shares {
             let Some(records) = &shared.records else {
                 continue;
             };
-            let (next, bytes) = (
-                records.position(&shared.config).unwrap_or(records.end()),
-                self.cached_bytes,
-            );
+            let next = records.position(&shared.config).unwrap_or(records.end());
+            let bytes = self.cached_bytes;
             shared.change_cache(&mut self.cached_bytes, |cache| cache.drop_before(next));
             if self.cached_bytes < bytes {
                 trimmed.push(key.clone());

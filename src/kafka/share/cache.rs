@@ -75,7 +75,9 @@ impl Cache {
     pub fn add(&mut self, from: i64, read: &[u8], aborted: Vec<AbortedTransaction>) -> bool {
         let mut aborted = Aborted::new(aborted);
         let mut new = Vec::new();
-        let (mut covered, mut next, mut base) = (from, from, None);
+        let mut covered = from;
+        let mut next = from;
+        let mut base = None;
         for (header, range) in batches(read).map_while(Result::ok) {
             let first = header.base_offset.0;
             base.get_or_insert(first);

@@ -154,7 +154,8 @@ impl Shares {
         found: &[Bytes],
     ) {
         let mut originals = Vec::new();
-        let (mut end, mut inflated) = (None, 0);
+        let mut end = None;
+        let mut inflated = 0;
         let is_wanted = |first: i64, last: i64| {
             dead.iter()
                 .any(|dead| dead.first <= last && first <= dead.last)
@@ -480,7 +481,9 @@ mod tests {
         };
         let value = |bytes: usize| Some(Bytes::from(vec![7; bytes]));
         let original = |offset: i64, bytes| {
-            let (offset, timestamp, headers) = (Offset(offset), 5, Vec::new());
+            let offset = Offset(offset);
+            let timestamp = 5;
+            let headers = Vec::new();
             Record {
                 offset,
                 timestamp,

@@ -334,7 +334,8 @@ impl Shares {
     /// partition's records.
     fn pass(&mut self, cx: &mut Context<'_>) -> bool {
         self.schedule.expire(cx.turn.now);
-        let (mut last, mut has_changed) = (None, false);
+        let mut last = None;
+        let mut has_changed = false;
         while let Some(task) = self.schedule.take_after(last.as_ref()) {
             let deadline = match &task {
                 Task::Partition(key) => {
@@ -435,7 +436,8 @@ impl Shares {
         let wants = |fetch: &mut Fetch| {
             fetch.records_max > 0 && fetch.bytes_max > 0 && fetch.first.is_some() && has_partition()
         };
-        let (mut has_changed, mut waits) = (false, false);
+        let mut has_changed = false;
+        let mut waits = false;
         if let Some(mut fetch) = waiting.fetch.take_if(wants) {
             let session = waiting.session.clone();
             let was_reading = !fetch.reading.is_empty();

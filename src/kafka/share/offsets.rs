@@ -346,8 +346,8 @@ impl Shares {
                 let mut has_error = false;
                 for topic in response.results {
                     for state in topic.partitions {
-                        let (id, partition) =
-                            (TopicId(topic.topic_id), PartitionIndex(state.partition));
+                        let id = TopicId(topic.topic_id);
+                        let partition = PartitionIndex(state.partition);
                         let log = LogId {
                             topic_id: id,
                             partition,
@@ -522,7 +522,8 @@ impl Context<'_> {
             ..
         }: Job,
     ) {
-        let (token, version) = (asked.token, asked.version);
+        let token = asked.token;
+        let version = asked.version;
         let response: Response = match request {
             request if has_failed => {
                 request.refuse(version, ErrorCode::CoordinatorNotAvailable, "")

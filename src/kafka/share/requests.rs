@@ -339,7 +339,8 @@ impl Shares {
             acks!(request.topics),
             request.is_renew_ack,
         );
-        let (conn, closes) = (asked.conn, epoch == CLOSES);
+        let conn = asked.conn;
+        let closes = epoch == CLOSES;
         Ok(Waiting {
             session,
             conn,

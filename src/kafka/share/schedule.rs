@@ -99,7 +99,8 @@ impl Schedule {
 
     /// A session begins or ceases to fetch a partition.
     pub(super) fn set_fetched(&mut self, member: &Rc<SessionKey>, log: LogId, is_fetched: bool) {
-        let (group, mut is_loaded) = (member.0.as_str(), false);
+        let group = member.0.as_str();
+        let mut is_loaded = false;
         self.change(group, log, &mut |interest| {
             match is_fetched {
                 true => interest.sessions.push(member.clone()),
@@ -190,7 +191,8 @@ mod tests {
     #[test]
     fn a_pass_visits_partitions_before_requests_and_each_task_once() {
         let mut schedule = Schedule::default();
-        let (partition, request) = (Task::Partition(key("g", 0)), Task::Request(ReplyToken(1)));
+        let partition = Task::Partition(key("g", 0));
+        let request = Task::Request(ReplyToken(1));
         schedule.set_timer(&request, Some(Instant(5)));
         schedule.expire(Instant(5));
         schedule.mark(partition.clone());
@@ -204,7 +206,9 @@ mod tests {
     #[test]
     fn a_log_marks_the_groups_that_use_it_and_nothing_is_kept_of_the_others() {
         let mut schedule = Schedule::default();
-        let (loaded, awaited, token) = (key("a", 0), key("b", 0), ReplyToken(1));
+        let loaded = key("a", 0);
+        let awaited = key("b", 0);
+        let token = ReplyToken(1);
         schedule.set_loaded(&loaded, true);
         schedule.set_loaded(&key("a", 1), true);
         schedule.watch("b", awaited.log, token);

@@ -158,7 +158,8 @@ mod tests {
     fn a_session_keeps_its_partitions_and_counts_its_requests() {
         let key = ("g".to_owned(), "m".to_owned());
         let conn = Some(Conn(1));
-        let (mut sessions, schedule) = (Sessions::default(), &mut Schedule::default());
+        let mut sessions = Sessions::default();
+        let schedule = &mut Schedule::default();
         assert_eq!(
             sessions.fetch(schedule, &key, 1, conn, vec![], &[]),
             Err(ErrorCode::ShareSessionNotFound)

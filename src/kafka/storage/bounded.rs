@@ -42,7 +42,8 @@ impl BoundedMemory {
     /// Takes records again if the refused append fits now. One that can never fit holds up no
     /// others.
     pub fn look_for_room(&mut self) {
-        let (used, max) = (self.used_bytes, self.limit());
+        let used = self.used_bytes;
+        let max = self.limit();
         self.wanted_bytes
             .take_if(|wanted| used + *wanted <= max || (*wanted > max / 2 && used <= max / 2));
     }
@@ -59,7 +60,8 @@ impl BoundedMemory {
         if self.poisoned.contains(&log) {
             return Err(IoError::Poisoned);
         }
-        let (needed, max) = (self.used_bytes + size, self.limit());
+        let needed = self.used_bytes + size;
+        let max = self.limit();
         if claim == Claim::None && needed > max {
             self.wanted_bytes.get_or_insert(size);
         }
@@ -135,13 +137,11 @@ mod tests {
 
     #[test]
     fn a_full_memory_refuses_records_but_not_groups_until_a_deletion_makes_room() {
-        let (mut memory, log) = (
-            BoundedMemory {
-                bytes_max: 350,
-                ..BoundedMemory::default()
-            },
-            first_log(),
-        );
+        let mut memory = BoundedMemory {
+            bytes_max: 350,
+            ..BoundedMemory::default()
+        };
+        let log = first_log();
         let results = [0, 1, 2, 3, 4].map(|base| memory.execute(append(log, base, Claim::None)));
         assert_eq!(results[2], IoResult::Done);
         assert_eq!(

@@ -54,7 +54,9 @@ pub fn bundle(chunks: &[Chunk]) -> Chunk {
 
 /// Rows for these chunks. Small chunks share one of up to `CHUNK_BYTES_MAX`.
 pub fn bundles(chunks: &[Chunk]) -> Vec<Chunk> {
-    let (mut rows, mut first, mut size) = (Vec::new(), 0, 0);
+    let mut rows = Vec::new();
+    let mut first = 0;
+    let mut size = 0;
     for (at, chunk) in chunks.iter().enumerate() {
         size += chunk.bytes.len() + BYTES_EACH;
         if chunks
@@ -80,7 +82,8 @@ pub fn unbundle(rows: &[Chunk]) -> Vec<Chunk> {
         let mut list = &head[8..];
         let mut rest = row.bytes.slice(list.len() + BYTES_EACH..);
         while !list.is_empty() {
-            let (base, size) = (Offset(list.get_i64()), list.get_u32() as usize);
+            let base = Offset(list.get_i64());
+            let size = list.get_u32() as usize;
             let is_cut = size > rest.len();
             chunks.push(Chunk {
                 base,

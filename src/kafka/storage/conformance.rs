@@ -538,10 +538,8 @@ impl Suite {
 }
 
 fn append(log: LogId, chunks: Contents<'_>, rows: Contents<'_>) -> IoOp {
-    let (chunks, rows) = (
-        chunks.iter().map(chunk).collect(),
-        rows.iter().map(row).collect(),
-    );
+    let chunks = chunks.iter().map(chunk).collect();
+    let rows = rows.iter().map(row).collect();
     IoOp::Append {
         log,
         chunks,

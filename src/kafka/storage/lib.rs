@@ -99,7 +99,8 @@ pub async fn open_logs_with(
     inspect: &mut dyn FnMut(LogId, &[Chunk]),
 ) -> Result<Opened, IoError> {
     let Inventory { meta, rows } = storage.inventory().await?;
-    let (mut logs, mut starts) = (SortedMap::new(), Vec::new());
+    let mut logs = SortedMap::new();
+    let mut starts = Vec::new();
     for (log, rows) in rows {
         let segment = last_base(&rows);
         let opening = LogOpening::from(RecoveredLog {

@@ -97,7 +97,8 @@ impl Scheduler {
                 busy.insert(*log);
             }
         }
-        let (mut run, mut is_held_up) = (Vec::new(), false);
+        let mut run = Vec::new();
+        let mut is_held_up = false;
         for (io, op) in std::mem::take(&mut self.waiting) {
             if is_read(&op) == reads
                 && !is_held_up
@@ -158,14 +159,16 @@ mod tests {
     #[test]
     fn all_writes_and_the_operations_of_each_log_complete_in_order_however_long_each_run_takes() {
         for seed in 0..200 {
-            let (mut rng, mut scheduler) = (Rng::new(seed), Scheduler::default());
+            let mut rng = Rng::new(seed);
+            let mut scheduler = Scheduler::default();
             let (mut under_way, mut completed): (Vec<Run>, Run) = Default::default();
             for id in 0..400 {
                 if id < 100 {
                     scheduler.push(IoId(id), op(rng.below(5), rng.below(2) == 0));
                 }
                 under_way.push(scheduler.take_reads());
-                let (may_write, writes) = (scheduler.may_write(), scheduler.take_writes());
+                let may_write = scheduler.may_write();
+                let writes = scheduler.take_writes();
                 assert_eq!(may_write, !writes.is_empty(), "seed {seed}");
                 under_way.push(writes);
                 under_way.retain(|run| !run.is_empty());

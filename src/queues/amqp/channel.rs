@@ -592,14 +592,16 @@ impl Channel {
         nowait: bool,
         context: &mut Context,
     ) -> Result<(), Exception> {
-        let (queue, tag) = (self.topology.queue(queue)?, utf8(&spec.tag)?);
+        let queue = self.topology.queue(queue)?;
+        let tag = utf8(&spec.tag)?;
         if self.consumers.is_active(&spec.tag) {
             return Err(Code::NOT_ALLOWED.because(format!("attempt to reuse consumer tag '{tag}'")));
         }
         if tag.is_empty() {
             spec.tag = Bytes::copy_from_slice(context.queues.generate_name("amq.ctag-").as_bytes());
         }
-        let (consumer_tag, no_ack) = (spec.tag.clone(), spec.no_ack);
+        let consumer_tag = spec.tag.clone();
+        let no_ack = spec.no_ack;
         let consumer = context.queues.consume(self.session, queue, spec)?;
         self.consumers.add(consumer, consumer_tag.clone(), no_ack);
         self.reply(

@@ -130,7 +130,8 @@ impl Channels {
     }
 
     fn open(&mut self, frame: &Frame, context: &mut Context) -> Result<(), Exception> {
-        let (count, max) = (self.by_number.len(), self.count_max);
+        let count = self.by_number.len();
+        let max = self.count_max;
         if count >= max.into() {
             return Err(Code::NOT_ALLOWED.because(format!(
                 "number of channels opened ({count}) has reached the negotiated channel_max ({max})"

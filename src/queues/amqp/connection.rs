@@ -209,7 +209,8 @@ impl Connection {
         self.flow.now = now;
         let is_reading =
             !self.flow.excuses_silence() && !matches!(self.state, State::Draining { .. });
-        let (received, written) = (self.received_bytes, self.outbox.written());
+        let received = self.received_bytes;
+        let written = self.outbox.written();
         let must_hear = is_reading && !self.is_in_process;
         let due = self
             .heartbeat

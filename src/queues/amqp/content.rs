@@ -148,7 +148,8 @@ impl Assembly {
         if size > body_bytes_max {
             return Ok(());
         }
-        let (length, size) = (self.received as usize, size as usize);
+        let length = self.received as usize;
+        let size = size as usize;
         // Memory follows the bytes that have come, not the size that is announced, and ends at that
         // size exactly.
         if length > self.body.capacity() {

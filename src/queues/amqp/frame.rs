@@ -183,11 +183,9 @@ impl Splitter {
         let Some([kind, c0, c1, size @ ..]) = self.peek::<HEAD_BYTES>() else {
             return Ok(None);
         };
-        let (kind, channel, size) = (
-            Kind::of(kind),
-            u16::from_be_bytes([c0, c1]),
-            u32::from_be_bytes(size),
-        );
+        let kind = Kind::of(kind);
+        let channel = u16::from_be_bytes([c0, c1]);
+        let size = u32::from_be_bytes(size);
         let whole = u64::from(size) + OVERHEAD as u64;
         if size as usize > payload_max {
             let here = whole.min(self.length as u64);
@@ -245,7 +243,8 @@ pub struct ContentHeader {
 impl ContentHeader {
     /// Reads the payload of a header frame.
     pub fn decode(mut payload: Bytes) -> Result<Self, DecodeError> {
-        let (class, _weight) = (payload.try_get_u16()?, payload.try_get_u16()?);
+        let class = payload.try_get_u16()?;
+        let _weight = payload.try_get_u16()?;
         Ok(Self {
             class,
             body_size: payload.try_get_u64()?,

@@ -130,7 +130,8 @@ impl Topology {
                 }
                 let queue = Bytes::copy_from_slice(declared.name.as_bytes());
                 self.last_declared = Some(declared.name);
-                let (message_count, consumer_count) = (count(declared.ready), declared.consumers);
+                let message_count = count(declared.ready);
+                let consumer_count = declared.consumers;
                 (
                     Method::QueueDeclareOk {
                         queue,

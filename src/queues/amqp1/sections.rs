@@ -86,7 +86,8 @@ impl Sections {
             body: end..end,
             parts: Vec::new(),
         };
-        let (mut reader, mut last) = (Reader::new(&payload), 0);
+        let mut reader = Reader::new(&payload);
+        let mut last = 0;
         while let start = reader.position()
             && start < end
         {

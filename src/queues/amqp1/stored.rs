@@ -65,7 +65,8 @@ pub fn restore(message: &Message) -> Option<Sections> {
     let mut body = if count == 0 { &[] } else { &message.body[..] };
     let mut payload = Vec::with_capacity(rest.len() + body.len());
     while !cuts.is_empty() {
-        let (offset, length) = (cuts.get_u32() as usize, cuts.get_u32() as usize);
+        let offset = cuts.get_u32() as usize;
+        let length = cuts.get_u32() as usize;
         payload.extend_from_slice(rest.split_off(..offset.checked_sub(payload.len())?)?);
         payload.extend_from_slice(body.split_off(..length)?);
     }

@@ -200,7 +200,8 @@ mod tests {
     }
 
     fn line(row: &Row) -> String {
-        let (place, names) = (listed(row.place).1, row.names.replace(' ', "`, `"));
+        let place = listed(row.place).1;
+        let names = row.names.replace(' ', "`, `");
         let warning = row.warning.map_or(String::new(), |text| format!("{text} "));
         format!(
             "| {place} | `{names}` | {} | {warning}|\n",

@@ -46,7 +46,8 @@ pub(crate) fn dead_letter_under(
     let expiration = properties.expiration.take();
     let headers = properties.headers.get_or_insert_default();
     headers.remove(crate::jms::fields::EXPIRATION);
-    let (queue, reason) = (Value::text(death.queue), Value::text(death.reason.as_str()));
+    let queue = Value::text(death.queue);
+    let reason = Value::text(death.reason.as_str());
     let exchange = Value::text(&*message.exchange);
     let mut deaths: Vec<Table> = if death.has_died_before {
         deaths(headers)
@@ -165,7 +166,8 @@ mod tests {
         path.iter()
             .enumerate()
             .fold(published, |message, (at, &(queue, reason))| {
-                let (time, exchange) = (Instant(0), "dead".into());
+                let time = Instant(0);
+                let exchange = "dead".into();
                 dead_letter(
                     &message,
                     Death {

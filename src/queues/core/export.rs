@@ -225,7 +225,9 @@ impl Export {
                 );
             }
         }
-        let (mut messages, mut bytes, mut last) = (Vec::new(), 0, (usize::MAX, Bytes::new()));
+        let mut messages = Vec::new();
+        let mut bytes = 0;
+        let mut last = (usize::MAX, Bytes::new());
         let mut block = |number: usize| {
             if number != last.0 {
                 let start = *self.blocks.get(number)?;
@@ -277,7 +279,8 @@ fn content(place: Place, block: &mut impl FnMut(usize) -> Option<Bytes>) -> Opti
     for number in place.block.. {
         let mut rest = block(number)?;
         while !rest.is_empty() {
-            let (id, piece) = (rest.try_get_u64().ok()?, rest.try_get_u32().ok()?);
+            let id = rest.try_get_u64().ok()?;
+            let piece = rest.try_get_u32().ok()?;
             let value = read_long(&mut rest).ok()?;
             if id == place.id.0 {
                 pieces.insert(piece, value);

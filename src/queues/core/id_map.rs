@@ -131,7 +131,8 @@ impl<V: Keyed> IdMap<V> {
 
     pub fn remove(&mut self, key: u64) -> Option<V> {
         let index = self.chunk_of(key);
-        let (is_last, is_sole) = (index + 1 == self.chunks.len(), self.chunks.len() == 1);
+        let is_last = index + 1 == self.chunks.len();
+        let is_sole = self.chunks.len() == 1;
         let values = self.open(index)?;
         let value = values.remove(position(values, key).ok()?);
         if values.is_empty() && !is_sole {
@@ -156,7 +157,8 @@ impl<V: Keyed> IdMap<V> {
     /// The values from this key on.
     pub fn iter_from(&self, key: u64) -> impl Iterator<Item = V> {
         let mut chunks = self.chunks.range(self.chunk_of(key)..);
-        let (mut values, mut at) = (Cow::<VecDeque<V>>::default(), 0);
+        let mut values = Cow::<VecDeque<V>>::default();
+        let mut at = 0;
         std::iter::from_fn(move || {
             while at == values.len() {
                 values = chunks.next()?.read();
@@ -276,7 +278,8 @@ mod tests {
     fn it_behaves_as_a_b_tree() {
         for seed in 0..4 {
             let mut rng = Rng::new(seed);
-            let (mut map, mut model) = (IdMap::default(), BTreeMap::new());
+            let mut map = IdMap::default();
+            let mut model = BTreeMap::new();
             for step in 0..18_000 {
                 let key = if seed % 2 == 0 {
                     rng.below(5000)

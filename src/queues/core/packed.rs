@@ -5,7 +5,8 @@
 pub(crate) type Words = [u64; 6];
 
 pub(crate) fn pack(rows: &mut dyn Iterator<Item = Words>) -> Box<[u8]> {
-    let (mut bytes, mut above) = (Vec::with_capacity(1024), Words::default());
+    let mut bytes = Vec::with_capacity(1024);
+    let mut above = Words::default();
     for row in rows {
         for (word, above) in row.iter().zip(&above) {
             let difference = word.wrapping_sub(*above) as i64;
@@ -23,8 +24,10 @@ pub(crate) fn pack(rows: &mut dyn Iterator<Item = Words>) -> Box<[u8]> {
 }
 
 pub(crate) fn unpack(bytes: &[u8], take: &mut dyn FnMut(Words)) {
-    let (mut row, mut column) = (Words::default(), 0);
-    let (mut zigzag, mut shift) = (0, 0);
+    let mut row = Words::default();
+    let mut column = 0;
+    let mut zigzag = 0;
+    let mut shift = 0;
     for byte in bytes {
         zigzag |= u64::from(byte & 0x7f) << shift;
         shift += 7;

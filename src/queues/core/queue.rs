@@ -425,10 +425,8 @@ impl Queue {
     /// Puts a consumer behind those of its priority, but before those that own more groups, so that
     /// new groups spread evenly.
     pub fn add_turn(&mut self, priority: i64, consumer: ConsumerId) {
-        let (turns, groups) = (
-            self.turns.entry(priority).or_default(),
-            &self.selection.groups,
-        );
+        let turns = self.turns.entry(priority).or_default();
+        let groups = &self.selection.groups;
         let own = groups.count(consumer);
         let busier = turns
             .iter()

@@ -189,7 +189,8 @@ impl Node {
     /// The nodes in which a key's words end. All paths advance together, since trying one after the
     /// other takes exponential time for `#.#.#`.
     fn reach(&self, key: &[u8]) -> Vec<&Node> {
-        let (mut now, mut then) = (Vec::new(), Vec::new());
+        let mut now = Vec::new();
+        let mut then = Vec::new();
         self.enter(&mut now);
         for word in words(key) {
             for node in now.drain(..) {
@@ -340,7 +341,8 @@ mod tests {
             for key in ["#", "a", "b", "c"] {
                 bindings.insert(binding(key, Table::default()));
             }
-            let (more, mut keys) = (["b", "b", "d"].map(str::as_bytes), Vec::new());
+            let more = ["b", "b", "d"].map(str::as_bytes);
+            let mut keys = Vec::new();
             bindings.matches(b"a", more.into_iter(), None, |binding| {
                 keys.push(binding.key.clone())
             });

@@ -156,7 +156,8 @@ impl Groups {
     /// A consumer takes an entry that `allow` has let it. `takes_all`: no earlier entry of the
     /// group can still be ready.
     pub fn take(&mut self, owner: ConsumerId, entry: &Entry, takes_all: bool) -> Taken {
-        let (key, id) = (entry.group >> 1, entry.message);
+        let key = entry.group >> 1;
+        let id = entry.message;
         if key == 0 {
             return Taken::default();
         }

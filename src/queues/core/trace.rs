@@ -30,7 +30,8 @@ impl Trace {
             DropReason::Lost | DropReason::TopicRefused | DropReason::TooManyCopies
         );
         if is_fault || self.is_on && !queue.is_delay() {
-            let (vhost, queue) = (queue.vhost.clone(), queue.name.clone());
+            let vhost = queue.vhost.clone();
+            let queue = queue.name.clone();
             self.events.push_back(Event::Dropped {
                 vhost,
                 queue,

@@ -135,7 +135,8 @@ impl Vhost {
         is_traced: bool,
     ) -> Route {
         let mut route = Route::default();
-        let (mut ahead, mut seen) = (Vec::new(), SortedSet::new());
+        let mut ahead = Vec::new();
+        let mut seen = SortedSet::new();
         let mut next = Some(first);
         while let Some(name) = next {
             if let Some(exchange) = self.exchanges.get(name) {
@@ -193,7 +194,8 @@ impl Vhost {
             histories.extend(router.remembers(message).then(|| name.clone()));
             router.route(exchange.bindings.iter(), message, keys, found);
         } else {
-            let (key, headers) = (&message.routing_key, message.properties.headers.as_ref());
+            let key = &message.routing_key;
+            let headers = message.properties.headers.as_ref();
             exchange
                 .bindings
                 .matches(key, keys.skip(1), headers, |binding| {

@@ -57,7 +57,8 @@ pub fn messages_deleted(connection: &mut Connection, context: &mut Context) {
 impl Connection {
     /// `name`: `127.0.0.1:50000 -> 127.0.0.1:61613`.
     pub fn new(now: Instant, id: ConnectionId, name: String, wire: Box<dyn Wire>) -> Self {
-        let (link, client) = (Link::new(now, HANDSHAKE_TIMEOUT), Client::new(id, name));
+        let link = Link::new(now, HANDSHAKE_TIMEOUT);
+        let client = Client::new(id, name);
         Self {
             wire,
             link,
@@ -218,7 +219,8 @@ impl Connection {
     fn write_events(&mut self, now: Instant) {
         self.flow.now = now;
         while let Some(event) = self.client.pop_event().filter(|_| !self.is_closed()) {
-            let (before, is_answer) = (self.link.output.len(), !matches!(event, Event::Message(_)));
+            let before = self.link.output.len();
+            let is_answer = !matches!(event, Event::Message(_));
             self.wire.event(event, &mut self.link);
             self.answer_bytes += if is_answer {
                 self.link.output.len() - before

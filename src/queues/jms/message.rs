@@ -166,10 +166,8 @@ impl JmsMessage {
             );
             text
         };
-        let (correlation_id, kind) = (
-            short(fields::CORRELATION_ID, self.correlation_id),
-            short(fields::TYPE, self.kind),
-        );
+        let correlation_id = short(fields::CORRELATION_ID, self.correlation_id);
+        let kind = short(fields::TYPE, self.kind);
         let reply_to = self.reply_to.map(|to| {
             if to.kind == AddressKind::Queue {
                 to.name.to_string()

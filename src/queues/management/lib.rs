@@ -164,7 +164,8 @@ impl Management {
             let reason = format!("{WAITING_MAX} requests wait for the journal. Try again later.");
             return Err(Response::error(503, "service_unavailable", reason));
         }
-        let (session, blocked) = (session_of(id), self.blocked);
+        let session = session_of(id);
+        let blocked = self.blocked;
         let mut call = Call {
             rates: Rates::asked_by(&url, queues.now(), queues.skew())?,
             queues,

@@ -51,10 +51,8 @@ impl Server {
             queues.load(offset, record.clone()).unwrap();
         }
         queues.loaded(Instant(0)).unwrap();
-        let (management, login) = (
-            Management::default(),
-            Some(("guest".into(), "guest".into())),
-        );
+        let management = Management::default();
+        let login = Some(("guest".into(), "guest".into()));
         let mut server = Self {
             queues,
             management,
@@ -75,10 +73,8 @@ impl Server {
     /// `line`: the method, the path after `/api/`, and the body, with spaces between them.
     fn begin(&mut self, line: &str) {
         let mut parts = line.splitn(3, ' ').map(str::to_owned);
-        let (method, path) = (
-            parts.next().unwrap(),
-            format!("/api/{}", parts.next().unwrap()),
-        );
+        let method = parts.next().unwrap();
+        let path = format!("/api/{}", parts.next().unwrap());
         let request = Request {
             method,
             path,

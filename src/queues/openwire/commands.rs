@@ -62,7 +62,8 @@ impl OpenWire {
             types::TRANSACTION_INFO => transaction(from, client, context),
             types::DESTINATION_INFO => {
                 from.skip("o")?;
-                let (parts, is_removed) = (ids::read_destination(from)?, from.bool()?);
+                let parts = ids::read_destination(from)?;
+                let is_removed = from.bool()?;
                 let change = if is_removed {
                     Client::remove_destination
                 } else {
@@ -74,18 +75,14 @@ impl OpenWire {
             }
             types::REMOVE_SUBSCRIPTION_INFO => {
                 from.skip("o")?;
-                let (name, client_id) = (
-                    from.text()?.unwrap_or_default(),
-                    from.text()?.unwrap_or_default(),
-                );
+                let name = from.text()?.unwrap_or_default();
+                let client_id = from.text()?.unwrap_or_default();
                 Ok(client.remove_subscription(&client_id, &name, context))
             }
             types::CONSUMER_CONTROL => {
                 from.skip("ob")?;
-                let (id, prefetch) = (
-                    Id::read(from, types::CONSUMER_ID)?,
-                    from.int()?.max(0) as u32,
-                );
+                let id = Id::read(from, types::CONSUMER_ID)?;
+                let prefetch = from.int()?.max(0) as u32;
                 self.consumers
                     .get(&id)
                     .inspect(|number| client.set_prefetch(**number, prefetch, context));
@@ -118,11 +115,10 @@ impl OpenWire {
         client: &mut Client,
         context: &mut Context,
     ) -> Handled {
-        let (id, client_id) = (
-            Id::read(from, types::CONNECTION_ID)?.detached(),
-            from.text()?.unwrap_or_default(),
-        );
-        let (password, user) = (from.text()?.unwrap_or_default(), from.text()?);
+        let id = Id::read(from, types::CONNECTION_ID)?.detached();
+        let client_id = from.text()?.unwrap_or_default();
+        let password = from.text()?.unwrap_or_default();
+        let user = from.text()?;
         from.skip("abbb")?;
         self.is_fault_tolerant = from.bool()?;
         if let Err(error) =
@@ -178,12 +174,11 @@ impl OpenWire {
         context: &mut Context,
     ) -> Handled {
         from.skip("o")?;
-        let (transaction, consumer, kind) = (
-            ids::read_transaction(from)?,
-            Id::read(from, types::CONSUMER_ID)?,
-            from.byte()?,
-        );
-        let (first, last) = (MessageId::read(from)?, MessageId::read(from)?);
+        let transaction = ids::read_transaction(from)?;
+        let consumer = Id::read(from, types::CONSUMER_ID)?;
+        let kind = from.byte()?;
+        let first = MessageId::read(from)?;
+        let last = MessageId::read(from)?;
         from.skip("i")?;
         let verdict = match kind {
             DELIVERED => Verdict::Received,
@@ -224,14 +219,19 @@ impl OpenWire {
         client: &mut Client,
         context: &mut Context,
     ) -> Handled {
-        let (id, is_browser) = (Id::read(from, types::CONSUMER_ID)?.detached(), from.bool()?);
-        let (parts, prefetch) = (ids::read_destination(from)?, from.int()?.max(0) as u32);
+        let id = Id::read(from, types::CONSUMER_ID)?.detached();
+        let is_browser = from.bool()?;
+        let parts = ids::read_destination(from)?;
+        let prefetch = from.int()?.max(0) as u32;
         let has_pending_limit = from.int()? > 0;
         from.skip("b")?;
         let selector = from.text()?.unwrap_or_default();
         from.skip("s")?;
-        let (durable, no_local, is_exclusive) = (from.text()?, from.bool()?, from.bool()?);
-        let (is_retroactive, priority) = (from.bool()?, from.byte()? as i8);
+        let durable = from.text()?;
+        let no_local = from.bool()?;
+        let is_exclusive = from.bool()?;
+        let is_retroactive = from.bool()?;
+        let priority = from.byte()? as i8;
         for (option, is_set) in [
             ("maximumPendingMessageLimit", has_pending_limit),
             ("retroactive", is_retroactive),
@@ -270,10 +270,8 @@ impl OpenWire {
         client: &mut Client,
         context: &mut Context,
     ) -> Handled {
-        let (id, parts) = (
-            Id::read(from, types::PRODUCER_ID)?,
-            ids::read_destination(from)?,
-        );
+        let id = Id::read(from, types::PRODUCER_ID)?;
+        let parts = ids::read_destination(from)?;
         from.skip("ab")?;
         if from.int()? > 0 {
             if self.windows.len() >= OBJECTS_MAX {
@@ -341,7 +339,8 @@ impl OpenWire {
 
 fn transaction(from: &mut Reader, client: &mut Client, context: &mut Context) -> Handled {
     from.skip("o")?;
-    let (name, kind) = (ids::read_transaction(from)?, from.byte()?);
+    let name = ids::read_transaction(from)?;
+    let kind = from.byte()?;
     Ok(name
         .unwrap_or_else(|| Err(ids::no_xa()))
         .and_then(|name| match kind {

@@ -101,8 +101,10 @@ impl MessageId {
         if !from.expect(types::MESSAGE_ID)? {
             return Ok(None);
         }
-        let (given, producer) = (from.string()?, Id::read(from, types::PRODUCER_ID)?.text());
-        let (sequence, dispatch) = (from.long()?, from.long()? as u64);
+        let given = from.string()?;
+        let producer = Id::read(from, types::PRODUCER_ID)?.text();
+        let sequence = from.long()?;
+        let dispatch = from.long()? as u64;
         let producer_bytes = if given.is_some() { 0 } else { producer.len() };
         let text = given.unwrap_or_else(|| format!("{producer}:{sequence}").into());
         Ok(Some(Self {
@@ -132,7 +134,9 @@ pub(crate) fn parse_message_id(id: &Bytes) -> Option<(Id, i64)> {
             .ok()
             .filter(|number| number.to_string() == part)
     };
-    let (sequence, value, session) = (number()?, number()?, number()?);
+    let sequence = number()?;
+    let value = number()?;
+    let session = number()?;
     let connection = id.slice_ref(parts.next()?.as_bytes());
     (sequence >= 0).then_some((
         Id {
@@ -149,8 +153,8 @@ pub(crate) fn read_transaction(from: &mut Reader) -> Result<Option<Result<String
     match from.object()? {
         None => Ok(None),
         Some(types::LOCAL_TRANSACTION_ID) => {
-            let (value, Id { connection, .. }) =
-                (from.long()?, Id::read(from, types::CONNECTION_ID)?);
+            let value = from.long()?;
+            let Id { connection, .. } = Id::read(from, types::CONNECTION_ID)?;
             Ok(Some(Ok(format!(
                 "TX:{}:{value}",
                 String::from_utf8_lossy(&connection)

@@ -28,15 +28,14 @@ pub(crate) struct Sent {
 /// Reads the fields after the command's id and flag.
 pub(crate) fn read(from: &mut Reader, kind: u8) -> Result<Sent, Broken> {
     let bytes = from.0.len();
-    let (producer, to) = (
-        Id::read(from, types::PRODUCER_ID)?,
-        ids::read_destination(from)?,
-    );
-    let (transaction, original_destination) =
-        (ids::read_transaction(from)?, ids::read_destination(from)?);
+    let producer = Id::read(from, types::PRODUCER_ID)?;
+    let to = ids::read_destination(from)?;
+    let transaction = ids::read_transaction(from)?;
+    let original_destination = ids::read_destination(from)?;
     let id = MessageId::read(from)?.ok_or(Broken("An id is missing"))?;
     from.skip("o")?;
-    let (group, group_sequence) = (from.string()?, from.int()?);
+    let group = from.string()?;
+    let group_sequence = from.int()?;
     let mut message = JmsMessage {
         id: id.text.clone(),
         original_destination,
@@ -49,7 +48,8 @@ pub(crate) fn read(from: &mut Reader, kind: u8) -> Result<Sent, Broken> {
         kind: from.string()?,
         ..JmsMessage::default()
     };
-    let (content, encoded) = (from.bytes()?, from.bytes()?.unwrap_or_default());
+    let content = from.bytes()?;
+    let encoded = from.bytes()?.unwrap_or_default();
     from.skip("oo")?;
     let is_compressed = from.bool()?;
     let size = OVERHEAD_BYTES + content.as_ref().map_or(0, Bytes::len) + encoded.len();
@@ -127,7 +127,8 @@ fn read_body(
 
 fn inflate(deflated: &[u8], length: u64) -> Result<Bytes, Error> {
     // A text's length stands before it.
-    let (mut content, most) = (Vec::new(), BODY_BYTES_MAX + 4);
+    let mut content = Vec::new();
+    let most = BODY_BYTES_MAX + 4;
     match ZlibDecoder::new(deflated)
         .take(length.min(most as u64 + 1))
         .read_to_end(&mut content)

@@ -39,7 +39,9 @@ enum Place {
 /// The body of a map message as a table, or that of a stream message as an array. A char is a
 /// `U16`.
 pub fn read_body(body: Bytes, is_map: bool) -> Result<Value, Broken> {
-    let (from, place, mut values) = (&mut Reader(body), &mut Place::Body(0), Vec::new());
+    let from = &mut Reader(body);
+    let place = &mut Place::Body(0);
+    let mut values = Vec::new();
     if is_map {
         return Ok(Value::Table(if from.0.is_empty() {
             Table::default()
@@ -56,7 +58,8 @@ pub fn read_body(body: Bytes, is_map: bool) -> Result<Value, Broken> {
 /// The reverse of `read_body`.
 pub fn write_body(body: &Value) -> Bytes {
     let mut bytes = Vec::new();
-    let (to, place) = (&mut Writer(&mut bytes), &Place::Body(0));
+    let to = &mut Writer(&mut bytes);
+    let place = &Place::Body(0);
     match body {
         Value::Table(table) => write_map(to, table, place),
         Value::Array(values) => values

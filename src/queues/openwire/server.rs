@@ -143,7 +143,8 @@ impl OpenWire {
             client.begin_request(false);
             return Ok(Ok(()));
         }
-        let (id, wants_response) = (from.int()?, from.bool()?);
+        let id = from.int()?;
+        let wants_response = from.bool()?;
         if kind == types::KEEP_ALIVE_INFO {
             if wants_response && link.output.is_empty() {
                 self.heartbeat(&mut link.output);

@@ -10,7 +10,8 @@ pub(crate) fn to_utf8(modified: Bytes) -> Bytes {
     if modified.is_ascii() || !modified.iter().any(|byte| matches!(byte, 0xc0 | 0xed)) {
         return modified;
     }
-    let (mut utf8, mut rest) = (Vec::with_capacity(modified.len()), &modified[..]);
+    let mut utf8 = Vec::with_capacity(modified.len());
+    let mut rest = &modified[..];
     while let Some(&first) = rest.first() {
         rest = match *rest {
             [0xc0, 0x80, ..] => {
@@ -46,7 +47,8 @@ pub(crate) fn to_modified(utf8: &[u8]) -> Cow<'_, [u8]> {
     if utf8.is_ascii() && !utf8.contains(&0) {
         return utf8.into();
     }
-    let (mut modified, mut rest) = (Vec::with_capacity(utf8.len() + 16), utf8);
+    let mut modified = Vec::with_capacity(utf8.len() + 16);
+    let mut rest = utf8;
     while !rest.is_empty() {
         if let [0xed, 0xa0..=0xbf, 0x80..=0xbf, ..] = rest {
             modified.extend_from_slice(&rest[..3]);

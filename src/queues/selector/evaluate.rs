@@ -95,7 +95,8 @@ impl<'a> Evaluation<'a, '_> {
                     .map_or(Operand::Null, |n| Operand::Int((n as i32).wrapping_neg())),
             },
             Expression::Arithmetic(sign, operands) => {
-                let (left, right) = (self.value(&operands[0]), self.value(&operands[1]));
+                let left = self.value(&operands[0]);
+                let right = self.value(&operands[1]);
                 compute(*sign, &left, &right).unwrap_or(Operand::Null)
             }
             _ => self.truth(expression).map_or(Operand::Null, Operand::Bool),
@@ -141,7 +142,8 @@ fn compute<'a>(sign: u8, left: &Operand, right: &Operand) -> Option<Operand<'a>>
             Operand::Int(result as i32)
         });
     }
-    let (one, other) = (left.double()?, right.double()?);
+    let one = left.double()?;
+    let other = right.double()?;
     Some(Operand::Double(match sign {
         b'+' => one + other,
         b'-' => one - other,

@@ -18,7 +18,8 @@ impl Pattern {
     /// Without `escapes_all`, the escape is an ordinary character before anything but `_`, `%` and
     /// itself.
     pub fn new(text: &str, escape: Option<char>, escapes_all: bool) -> Self {
-        let (mut pieces, mut chars) = (Vec::new(), text.chars().peekable());
+        let mut pieces = Vec::new();
+        let mut chars = text.chars().peekable();
         while let Some(next) = chars.next() {
             let escaped = chars.next_if(|after| {
                 Some(next) == escape && (escapes_all || ['_', '%', next].contains(after))
@@ -35,7 +36,8 @@ impl Pattern {
 
     /// `None` if `steps` would exceed `STEPS_MAX`.
     pub fn matches(&self, text: &str, steps: &mut usize) -> Option<bool> {
-        let (mut pieces, mut text) = (&self.0[..], text.chars());
+        let mut pieces = &self.0[..];
+        let mut text = text.chars();
         // A mismatch goes back to the last `%` only, which then takes one more character.
         let mut retry = None;
         while *steps < STEPS_MAX {

@@ -115,7 +115,8 @@ impl Parser<'_> {
                 let value = self.ordered(value)?;
                 Expression::Compare(relation, Box::new([value, self.bound(&mut height)?]))
             } else if self.take("BETWEEN") {
-                let (value, low) = (self.ordered(value)?, self.bound(&mut height)?);
+                let value = self.ordered(value)?;
+                let low = self.bound(&mut height)?;
                 self.expect("AND")?;
                 Expression::Between {
                     is_negated,

@@ -34,7 +34,8 @@ fn truth(text: &str) -> Option<bool> {
 
 #[test]
 fn a_condition_is_true_false_or_unknown() {
-    let (yes, no) = (Some(true), Some(false));
+    let yes = Some(true);
+    let no = Some(false);
     for (text, expected) in [
         ("n / 2 = x and n % 2 = 1 AnD -n * 2 + 0x10 = 06", yes),
         ("n BETWEEN 1 AND 5L AND x NOT BETWEEN 3. AND .4e1", yes),

@@ -29,7 +29,8 @@ pub(crate) fn split(
     skip_blanks: &dyn Fn(&str) -> &str,
     next: fn(&str) -> Result<(Token, usize), &'static str>,
 ) -> Result<Vec<(Token, usize)>, Invalid> {
-    let (mut tokens, mut rest) = (Vec::new(), skip_blanks(source));
+    let mut tokens = Vec::new();
+    let mut rest = skip_blanks(source);
     while !rest.is_empty() {
         let at = source.len() - rest.len();
         let (token, length) = next(rest).map_err(|why| invalid(source, at, why))?;
@@ -103,7 +104,8 @@ pub(crate) fn count(bytes: &[u8], is_wanted: impl Fn(&u8) -> bool) -> usize {
 /// The text from the second character to `quote`, which stands for itself if it is doubled, and the
 /// length with both ends.
 pub(crate) fn quoted(text: &str, quote: char) -> Option<(String, usize)> {
-    let (mut value, mut rest) = (String::new(), &text[1..]);
+    let mut value = String::new();
+    let mut rest = &text[1..];
     loop {
         let (piece, after) = rest.split_once(quote)?;
         value.push_str(piece);

@@ -72,8 +72,8 @@ impl Creation {
                     .with_num_partitions(1)
                     .with_replication_factor(attempt.replication_factor)
                     .with_configs(attempt.configs.into_iter().map(config).collect());
-                let (timeout_ms, validate_only) =
-                    (REQUEST_TIMEOUT.as_millis() as i32, attempt.validate_only);
+                let timeout_ms = REQUEST_TIMEOUT.as_millis() as i32;
+                let validate_only = attempt.validate_only;
                 CreateTopicsRequest {
                     topics: vec![topic],
                     timeout_ms,

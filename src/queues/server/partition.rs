@@ -54,7 +54,8 @@ impl Failure {
 
     /// An error that is not retriable, with the broker's sentence if there is one.
     pub fn explained(error: ErrorCode, sentence: &str) -> Self {
-        let (name, sentence) = (wire_name(error), sentence.replace(char::is_control, " "));
+        let name = wire_name(error);
+        let sentence = sentence.replace(char::is_control, " ");
         Self::Explained(if sentence.is_empty() {
             name.to_string()
         } else {

@@ -116,7 +116,8 @@ fn unescape(text: Bytes, version: Version) -> Bytes {
     if version == Version::V1_0 || !text.contains(&b'\\') {
         return text;
     }
-    let (mut plain, mut rest) = (Vec::with_capacity(text.len()), &text[..]);
+    let mut plain = Vec::with_capacity(text.len());
+    let mut rest = &text[..];
     while let Some(&first) = rest.first() {
         let (byte, length) = match rest {
             [b'\\', b'c', ..] => (b':', 2),

@@ -90,7 +90,8 @@ impl Audit {
                         self.seen.insert((name, tp.clone()));
                     }
                     if let Some(next) = batch.records.last().map(|record| record.offset.0 + 1) {
-                        let (topic, partition) = (batch.topic, batch.partition);
+                        let topic = batch.topic;
+                        let partition = batch.partition;
                         self.handle.call(
                             world,
                             ConsumerCall::Processed {

@@ -51,10 +51,8 @@ impl ComputerFault {
     }
 
     fn draw_one(rng: &mut Rng, brokers: usize, span: Duration) -> ComputerFault {
-        let (broker, seed) = (
-            BrokerId(1 + rng.below(brokers as u64) as i32),
-            rng.next_u64(),
-        );
+        let broker = BrokerId(1 + rng.below(brokers as u64) as i32);
+        let seed = rng.next_u64();
         // All jumps together stay below a day, after which brokers rightly forget idempotent
         // producers.
         let hours_ms = (HOUR_MS + rng.below(4 * HOUR_MS)) as i64;

@@ -240,10 +240,8 @@ pub fn draw_return(seed: u64, brokers: usize, span: Duration) -> Vec<Fault> {
     if rng.below(RETURNS_ONE_IN) != 0 {
         return Vec::new();
     }
-    let (any, last) = (
-        BrokerId(1 + rng.below(brokers as u64) as i32),
-        BrokerId(brokers as i32),
-    );
+    let any = BrokerId(1 + rng.below(brokers as u64) as i32);
+    let last = BrokerId(brokers as i32);
     let (away, kind, for_ms, before_ms) = match rng.below(2) {
         // A voter would have to take part in the next election; the last broker is not a voter at
         // first.

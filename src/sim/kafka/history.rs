@@ -125,7 +125,8 @@ impl History {
         }
         let known = self.logs.entry(log).or_default();
         known.tp = tp.cloned();
-        let (mut new, mut pending) = (Vec::new(), Vec::new());
+        let mut new = Vec::new();
+        let mut pending = Vec::new();
         for (header, range) in batches(bytes).map_while(Result::ok) {
             if header.base_offset < known.end {
                 continue;

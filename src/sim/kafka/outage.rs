@@ -50,7 +50,8 @@ impl Outage {
         loses_values: bool,
         can_spare: impl Fn(&World, BrokerId) -> bool,
     ) -> Outage {
-        let (mut rng, ids) = (Rng::new(!seed), world.ids());
+        let mut rng = Rng::new(!seed);
+        let ids = world.ids();
         let spared = |id: &BrokerId| can_spare(world, *id);
         let victim = match loses_values {
             true => pick(
@@ -92,14 +93,12 @@ impl Outage {
         let Some(storage) = world.storage_mut(id) else {
             return String::new();
         };
-        let (mut done, damage) = (
-            Vec::new(),
-            if self.loses_values {
-                lose_value
-            } else {
-                damage_log
-            },
-        );
+        let mut done = Vec::new();
+        let damage = if self.loses_values {
+            lose_value
+        } else {
+            damage_log
+        };
         for log in storage.log_ids() {
             if rng.below(2) == 0 && !(spares_metadata && log == LogId::METADATA) {
                 done.extend(damage(storage, log, rng).map(|what| format!("{log} {what}")));
@@ -134,14 +133,16 @@ impl Outage {
 
 fn damage_log(storage: &mut FaultyStorage, log: LogId, rng: &mut Rng) -> Option<String> {
     let mut chunk = pick(rng, &storage.chunks(log))?;
-    let (base, at) = (chunk.base, rng.below(chunk.bytes.len() as u64) as usize);
+    let base = chunk.base;
+    let at = rng.below(chunk.bytes.len() as u64) as usize;
     match rng.below(4) {
         0 => {
             storage.tamper(IoOp::DeleteLog { log });
             Some("is deleted".to_owned())
         }
         1 => {
-            let (from, to) = (base.max(storage.last_base(log)?), Offset(i64::MAX));
+            let from = base.max(storage.last_base(log)?);
+            let to = Offset(i64::MAX);
             storage.tamper(IoOp::Rewrite {
                 log,
                 from,

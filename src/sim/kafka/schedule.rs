@@ -325,7 +325,8 @@ impl Schedule {
     /// True if earlier losses are repaired, and another replica of each partition has every
     /// committed record.
     fn may_lose_records(&self, id: BrokerId, world: &World, checker: &Checker) -> bool {
-        let (ids, losses) = (world.ids(), &checker.losses);
+        let ids = world.ids();
+        let losses = &checker.losses;
         let is_repaired =
             losses.is_empty() || (!losses.in_sight(world) && metadata_caught_up(world).is_none());
         // Damage to older records stays until they are read.
@@ -365,10 +366,8 @@ impl Schedule {
         is_idle: bool,
     ) -> bool {
         let others_elect = |broker: &Broker| {
-            let (voter, voters) = (
-                broker.quorum().voter_directory(id),
-                broker.quorum().voters().len(),
-            );
+            let voter = broker.quorum().voter_directory(id);
+            let voters = broker.quorum().voters().len();
             broker.is_running()
                 && voter.is_none_or(|directory| !directory.is_nil() && voters >= VOTERS)
         };

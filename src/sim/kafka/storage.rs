@@ -226,7 +226,8 @@ impl FaultyStorage {
         if self.unreadable.is_empty() {
             return Some(self.recovered().into());
         }
-        let (storage, mut lost) = (RefCell::new(std::mem::take(self)), Vec::new());
+        let storage = RefCell::new(std::mem::take(self));
+        let mut lost = Vec::new();
         let opened = at_once(open_logs_with(&storage, date, &mut |log, chunks| {
             lost.extend(
                 chunks

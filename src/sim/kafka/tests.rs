@@ -210,7 +210,8 @@ fn a_consumer_works_off_many_partitions_in_linear_time() {
             let ConsumerReply::Batches(batches) = reply else {
                 panic!("{reply:?}")
             };
-            let (topic, partition) = (batches[0].topic.clone(), batches[0].partition);
+            let topic = batches[0].topic.clone();
+            let partition = batches[0].partition;
             got.push(partition);
             backlog.answer(
                 &member,

@@ -78,7 +78,8 @@ impl Transfers {
             idempotent: true,
             ..options
         };
-        let (processes, outcomes) = (Vec::new(), BTreeMap::new());
+        let processes = Vec::new();
+        let outcomes = BTreeMap::new();
         Self {
             rng,
             options,

@@ -21,7 +21,9 @@ impl WallClock {
     /// The most by which the date has advanced between any two moments from `since` to `now`. No
     /// longer delay can be over.
     pub fn most_passed(&self, since: Instant, now: Instant) -> Duration {
-        let (mut most, mut passed, mut last) = (0_u64, 0_u64, since);
+        let mut most = 0_u64;
+        let mut passed = 0_u64;
+        let mut last = since;
         for (at, by_ms) in self.jumps_since(since).chain([(now, 0)]) {
             let before = passed + at.since(last).as_millis() as u64;
             (passed, last) = (before.saturating_add_signed(by_ms), at);

@@ -86,7 +86,9 @@ pub(super) struct Workers {
 impl Workers {
     /// Starts no member yet.
     pub(super) fn new(rng: Rng, mut bad: Rng, client: ClientOptions) -> Self {
-        let (members, accepted, dead) = (Vec::new(), BTreeSet::new(), DeadLetters::default());
+        let members = Vec::new();
+        let accepted = BTreeSet::new();
+        let dead = DeadLetters::default();
         let rejects = match bad.below(3) {
             0 => Rejects::Nothing,
             1 => Rejects::WithoutDeadLetters,
@@ -198,7 +200,8 @@ impl Workers {
                     });
                 }
             }
-            let (poll, name) = (member.poll, member.name.clone());
+            let poll = member.poll;
+            let name = member.name.clone();
             let mut polled = false;
             let now = world.now();
             while let Some((_, delivery, offset)) =

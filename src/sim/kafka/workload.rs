@@ -342,7 +342,8 @@ impl Workload {
             configs: Vec::new(),
             ..NewTopic::default()
         };
-        let (joins_at, leaves_at) = (at(0, 5), at(5, 10));
+        let joins_at = at(0, 5);
+        let leaves_at = at(5, 10);
         let voters_change = [(); VOTER_CHANGES].map(|()| (at(0, 10), Plan::ChangeVoters));
         let create = AdminCall::CreateTopics {
             topics: vec![spare],
@@ -692,7 +693,8 @@ impl Workload {
                         .group_offsets
                         .committed(reader.group, &tp.topic, tp.partition.0);
                 if committed.unwrap_or_default() != log.end() {
-                    let (group, end) = (reader.group, log.end());
+                    let group = reader.group;
+                    let end = log.end();
                     let members = self
                         .readers
                         .iter()
@@ -918,13 +920,16 @@ impl Reader {
             return Ok(());
         };
         if self.next.insert(place, next).is_none() {
-            let (name, topic, partition) = (&self.name, &batch.topic, batch.partition);
+            let name = &self.name;
+            let topic = &batch.topic;
+            let partition = batch.partition;
             told.push((
                 world.now(),
                 format!("{name}: reads {topic}-{partition} up to {next}"),
             ));
         }
-        let (topic, partition) = (batch.topic.clone(), batch.partition);
+        let topic = batch.topic.clone();
+        let partition = batch.partition;
         self.handle.call(
             world,
             ConsumerCall::Processed {

@@ -95,10 +95,8 @@ impl Amqp1Client {
         let mut source = Fields::new(code::SOURCE);
         source.set(0, Value::string(address));
         source.set(7, Value::Map(filters.collect()));
-        let (name, mode) = (
-            Value::string("receiver"),
-            Value::Ubyte(is_presettled.into()),
-        );
+        let name = Value::string("receiver");
+        let mode = Value::Ubyte(is_presettled.into());
         self.send(
             code::ATTACH,
             vec![

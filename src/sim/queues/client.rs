@@ -30,7 +30,9 @@ pub struct Login {
 
 impl Default for Login {
     fn default() -> Self {
-        let (user, password, vhost) = ("guest".to_owned(), "guest".to_owned(), "/".to_owned());
+        let user = "guest".to_owned();
+        let password = "guest".to_owned();
+        let vhost = "/".to_owned();
         Self {
             user,
             password,
@@ -233,10 +235,8 @@ impl AmqpClient {
                 ..
             } = &method
         {
-            let (exchange, routing_key) = (
-                String::from_utf8_lossy(exchange).into(),
-                routing_key.clone(),
-            );
+            let exchange = String::from_utf8_lossy(exchange).into();
+            let routing_key = routing_key.clone();
             let message = Some(Message {
                 exchange,
                 routing_key,

@@ -405,7 +405,8 @@ impl Host {
         let Some(process) = self.processes.get_mut(&id) else {
             return;
         };
-        let (outputs, now) = (process.turn(world), world.now());
+        let outputs = process.turn(world);
+        let now = world.now();
         let has_ended = matches!(
             process.state,
             State::Fenced | State::Failed(_) | State::Stopped
@@ -484,7 +485,8 @@ impl Host {
         );
         socket.unread -= count;
         if let Some(peer) = socket.unaccepted.take() {
-            let (port, own) = (50_000 + id.0 % 15_000, peer.usual_port());
+            let port = 50_000 + id.0 % 15_000;
+            let own = peer.usual_port();
             process.accept(id, format!("127.0.0.1:{port} -> 127.0.0.1:{own}"), peer);
         }
         while socket.unread < WINDOW_BYTES
@@ -510,7 +512,8 @@ impl Host {
         let Some(socket) = self.sockets.get_mut(&id) else {
             return;
         };
-        let (server, is_heard) = (socket.server, !socket.is_client_gone);
+        let server = socket.server;
+        let is_heard = !socket.is_client_gone;
         match (&mut socket.held, bytes) {
             (Some(held), bytes) if is_heard => held.push(bytes),
             (_, Some(bytes)) => {

@@ -38,7 +38,9 @@ pub fn check_queue(queue: &str) -> Method {
 }
 
 fn queue_declare(queue: &str, passive: bool, durable: bool, arguments: Table) -> Method {
-    let (exclusive, auto_delete, nowait) = (false, false, false);
+    let exclusive = false;
+    let auto_delete = false;
+    let nowait = false;
     Method::QueueDeclare {
         queue: text(queue),
         passive,
@@ -52,8 +54,12 @@ fn queue_declare(queue: &str, passive: bool, durable: bool, arguments: Table) ->
 
 /// Declares a durable exchange.
 pub fn declare_exchange(exchange: &str, kind: &str, arguments: Table) -> Method {
-    let (exchange, kind) = (text(exchange), text(kind));
-    let (passive, auto_delete, internal, nowait) = (false, false, false, false);
+    let exchange = text(exchange);
+    let kind = text(kind);
+    let passive = false;
+    let auto_delete = false;
+    let internal = false;
+    let nowait = false;
     Method::ExchangeDeclare {
         exchange,
         kind,
@@ -68,7 +74,9 @@ pub fn declare_exchange(exchange: &str, kind: &str, arguments: Table) -> Method 
 
 /// Binds a queue to an exchange.
 pub fn bind(queue: &str, exchange: &str, routing_key: &str) -> Method {
-    let (queue, exchange, routing_key) = (text(queue), text(exchange), text(routing_key));
+    let queue = text(queue);
+    let exchange = text(exchange);
+    let routing_key = text(routing_key);
     Method::QueueBind {
         queue,
         exchange,
@@ -107,7 +115,10 @@ pub fn qos(prefetch_count: u16) -> Method {
 
 /// Starts a consumer, whose tag the server makes.
 pub fn consume(queue: &str, no_ack: bool, arguments: Table) -> Method {
-    let (no_local, exclusive, nowait, consumer_tag) = (false, false, false, Bytes::new());
+    let no_local = false;
+    let exclusive = false;
+    let nowait = false;
+    let consumer_tag = Bytes::new();
     Method::BasicConsume {
         queue: text(queue),
         consumer_tag,

@@ -77,7 +77,9 @@ pub struct Message<'a> {
 impl<'a> Message<'a> {
     /// A BytesMessage without properties.
     pub fn new(to: &'a str, sequence: i64, content: &'a [u8]) -> Self {
-        let (kind, properties, structure) = (types::BYTES_MESSAGE, &[], &[0]);
+        let kind = types::BYTES_MESSAGE;
+        let properties = &[];
+        let structure = &[0];
         Self {
             kind,
             to,

@@ -293,7 +293,8 @@ fn the_response_names_the_records_that_the_topic_refuses() {
             message.to_owned()
         )
     );
-    let (old, ahead) = (now - 70_000, now + 40_000);
+    let old = now - 70_000;
+    let ahead = now + 40_000;
     let untimely = batch(&[(Some("a"), old), (Some("b"), now), (Some("c"), ahead)]);
     let (code, _, places, message) = blamed(&mut bench, leader, untimely);
     assert_eq!(

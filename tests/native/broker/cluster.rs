@@ -187,7 +187,8 @@ fn the_run_of_one_seed_is_the_same_twice() {
             .map(|event| format!("{event:?}"))
             .collect::<Vec<_>>()
     };
-    let (first, second) = (run(), run());
+    let first = run();
+    let second = run();
     assert!(first.len() > 20);
     assert_eq!(first, second);
 }

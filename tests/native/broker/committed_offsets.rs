@@ -78,7 +78,8 @@ fn join(bench: &mut Bench, coordinator: BrokerId) -> (i32, StrBytes) {
     let Response::JoinGroup(joined) = bench.ask(coordinator, 3, join.into()) else {
         panic!()
     };
-    let (generation, member) = (joined.generation_id, joined.member_id);
+    let generation = joined.generation_id;
+    let member = joined.member_id;
     let sync = SyncGroupRequest::default()
         .with_group_id(group())
         .with_generation_id(generation)

@@ -209,7 +209,8 @@ const EFFECTS: &[Effect] = &[
 fn each_config_moves_its_measure() {
     let mut without_effect = Vec::new();
     for (name, low, high, measure) in EFFECTS {
-        let (less, more) = (measure((name, low)), measure((name, high)));
+        let less = measure((name, low));
+        let more = measure((name, high));
         if more == 0 || more < 2 * less {
             without_effect.push(format!("{name}: {less} with {low}, {more} with {high}"));
         }
@@ -439,7 +440,8 @@ fn ms_until_next_controller(config: Config) -> u64 {
 
 fn ms_until_forwarding_fails(config: Config) -> u64 {
     let mut bench = cluster(3, &[config]);
-    let (alone, start) = (isolate(&mut bench), bench.world.now());
+    let alone = isolate(&mut bench);
+    let start = bench.world.now();
     bench.ask(
         alone,
         7,
@@ -691,7 +693,8 @@ fn admitted_members(config: Config) -> u64 {
 
 fn ms_until_second_assignment(config: Config) -> u64 {
     let mut bench = coordinator(0, &[config]);
-    let (first, mut epoch) = (heartbeat(&mut bench, "a", 0).member_epoch, 0);
+    let first = heartbeat(&mut bench, "a", 0).member_epoch;
+    let mut epoch = 0;
     ms_until(&mut bench, |bench| {
         epoch = heartbeat(bench, "b", epoch).member_epoch;
         epoch > first

@@ -582,7 +582,8 @@ fn a_changed_broker_config_takes_effect() {
 #[test]
 fn records_acked_after_the_clusters_min_insync_replicas_was_lowered_are_not_lost() {
     // Two brokers that are no voters, so that the quorum goes on without them.
-    let (leader, follower) = (Node(4), Node(5));
+    let leader = Node(4);
+    let follower = Node(5);
     let mut bench = Bench::new(7, 5);
     bench.ready();
     let replicas = create_topics_request::CreatableReplicaAssignment::default()

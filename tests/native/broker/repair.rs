@@ -126,7 +126,8 @@ fn replicas_that_are_damaged_in_different_places_repair_each_other() {
     {
         let (world, log, replicas) = stored(count, segment_bytes);
         for seed in 0..40 {
-            let (mut rng, mut offsets) = (Rng::new(seed), Vec::from_iter(0..RECORDS));
+            let mut rng = Rng::new(seed);
+            let mut offsets = Vec::from_iter(0..RECORDS);
             let victims = replicas
                 .iter()
                 .cycle()

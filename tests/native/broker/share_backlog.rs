@@ -230,7 +230,8 @@ impl Run {
 /// the finished records.
 fn work_off(case: Case) -> (Cost, BTreeSet<(i32, i64)>, Run) {
     let mut run = Run::with_backlog(case);
-    let (mut cost, mut finished) = (Cost::default(), BTreeSet::new());
+    let mut cost = Cost::default();
+    let mut finished = BTreeSet::new();
     run.bench.world.take_reports();
     let members: Vec<_> = (0..case.members)
         .map(|number| run.member(case, number))

@@ -78,7 +78,8 @@ fn sleeping_brokers_exchange_nothing_for_a_day() {
     let mut bench = asleep(1);
     // After an hour they wake once, for a snapshot of the metadata.
     bench.world.run_for(DAY / 12);
-    let (before, events) = (frames(&bench), bench.world.events().len());
+    let before = frames(&bench);
+    let events = bench.world.events().len();
     bench.world.run_for(DAY);
     assert_eq!(frames(&bench), before);
     assert_eq!(disturbances(&bench, events), []);
@@ -95,7 +96,8 @@ fn after_a_sleep_of_any_length_a_record_is_acked_at_once_and_nothing_is_elected(
         {
             bench.world.run_until(10 * SECOND, "sleep", sleeps);
             bench.world.run_for(Duration::from_millis(ms));
-            let (begun, partition) = (bench.world.now(), round as i32 % 3);
+            let begun = bench.world.now();
+            let partition = round as i32 % 3;
             bench.produce(
                 bench.leader("orders", partition),
                 "orders",

@@ -322,7 +322,8 @@ fn a_member_that_keeps_a_batch_too_long_leaves_the_group_until_it_returns_the_ba
             "seed {seed}: the other one has all"
         );
         let next = held.records.last().map_or(0, |record| record.offset.0 + 1);
-        let (topic, partition) = (held.topic, held.partition);
+        let topic = held.topic;
+        let partition = held.partition;
         stuck.consumer.call(
             &mut rig.bench.world,
             ConsumerCall::Processed {
@@ -540,7 +541,8 @@ fn an_offset_can_be_committed_although_the_coordinator_learns_late_of_the_topic(
         let mut rig = Rig::with_configs(seed, &configs);
         let mut reader = Reader::start(&mut rig, consumer_options("reader", Assignor::Range));
         run_all(&mut rig, None, &mut [&mut reader], ms(2000));
-        let (controller, coordinator) = (rig.controller(), rig.coordinator());
+        let controller = rig.controller();
+        let coordinator = rig.coordinator();
         if coordinator == controller {
             continue;
         }
@@ -899,7 +901,8 @@ fn a_partition_that_was_lost_is_handed_out_again_when_the_host_has_given_its_bat
     };
     let member = consumer.look().events.iter().find_map(assigned).unwrap();
     let admin = rig.admin();
-    let (group, reason) = ("readers".to_owned(), "a test".to_owned());
+    let group = "readers".to_owned();
+    let reason = "a test".to_owned();
     let remove = AdminCall::RemoveMembers {
         group,
         members: vec![member],

@@ -181,7 +181,8 @@ impl Reader {
                     self.got.push((batch.partition, record.offset.0, value));
                     next = record.offset.0 + 1;
                 }
-                let (topic, partition) = (batch.topic, batch.partition);
+                let topic = batch.topic;
+                let partition = batch.partition;
                 self.consumer.call(
                     world,
                     ConsumerCall::Processed {

@@ -26,7 +26,8 @@ impl Busy {
 
     /// The searches until the consumer has one more record of each of these partitions.
     fn deliver(&mut self, partitions: std::ops::Range<i32>) -> u64 {
-        let (start, wanted) = (SEARCHES.get(), self.reader.got.len() + partitions.len());
+        let start = SEARCHES.get();
+        let wanted = self.reader.got.len() + partitions.len();
         let records = partitions.map(|at| ProducerRecord {
             partition: Some(at),
             ..record("k", "v")
@@ -63,10 +64,8 @@ fn one_record_and_an_idle_second_take_no_more_work_with_many_partitions_and_many
  {
     let [few, many] = [30, 600].map(|partitions| {
         let mut busy = Busy::new(partitions);
-        let (one, idle) = (
-            busy.least(|busy| busy.deliver(0..1)),
-            busy.least(|busy| busy.wait(1000)),
-        );
+        let one = busy.least(|busy| busy.deliver(0..1));
+        let idle = busy.least(|busy| busy.wait(1000));
         [one, idle, busy.deliver(0..partitions) / partitions as u64]
     });
     assert!(

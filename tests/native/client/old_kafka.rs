@@ -332,7 +332,8 @@ fn an_import_keeps_its_transactions_with_each_release() {
 #[test]
 fn an_admin_call_works_or_names_the_release_that_it_needs() {
     use AdminCall::*;
-    let (topic, group) = (|| TOPIC.to_owned(), || "g".to_owned());
+    let topic = || TOPIC.to_owned();
+    let group = || "g".to_owned();
     let filtered = |duration, pattern| {
         ListTransactions(TransactionFilter {
             duration,
@@ -610,7 +611,8 @@ fn a_renewal_is_refused_before_kafka_4_2_and_the_record_can_still_be_accepted() 
 
 #[test]
 fn a_deletion_succeeds_if_its_controller_resigns_and_the_next_one_commits_it() {
-    let (mut rig, mut is_first) = (Rig::with_topic(1, 1), true);
+    let mut rig = Rig::with_topic(1, 1);
+    let mut is_first = true;
     let change = move |response: &mut Response| {
         if let Response::DeleteTopics(body) = response
             && std::mem::take(&mut is_first)

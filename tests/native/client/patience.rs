@@ -228,7 +228,8 @@ fn all_clients_work_when_each_answer_takes_seconds() {
             ..Link::default()
         };
         let (admin, _) = rig.behind(link(), Admin::new(client("admin"), ms(30_000)));
-        let (topic, timestamp) = (TOPIC.to_owned(), -1);
+        let topic = TOPIC.to_owned();
+        let timestamp = -1;
         let offsets = AdminCall::ListOffsets {
             topic,
             timestamp,

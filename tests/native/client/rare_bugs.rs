@@ -41,7 +41,8 @@ fn to(partition: i32) -> ProducerCall {
 #[test]
 fn a_leader_still_serves_followers_that_have_sent_an_invalid_request() {
     let is_acked = without_and_with(Mutation::RefusedRequestClosesPeer, |rig| {
-        let (leader, now) = (rig.bench.leader(TOPIC, 0), rig.now());
+        let leader = rig.bench.leader(TOPIC, 0);
+        let now = rig.now();
         for broker in rig.bench.world.ids().into_iter().filter(|id| *id != leader) {
             let from = Conn::Peer {
                 broker,
@@ -104,7 +105,8 @@ fn a_consumer_does_not_wait_for_an_offset_lookup_from_before_a_seek() {
 fn a_new_member_waits_for_a_pending_commit() {
     let read_again = without_and_with(Mutation::UnstableOffsets, |rig| {
         let producer = rig.producer(options_for("shop", ms(60_000)));
-        let (group, offsets) = ("readers".to_owned(), vec![(TopicName::from(TOPIC), 0, 1)]);
+        let group = "readers".to_owned();
+        let offsets = vec![(TopicName::from(TOPIC), 0, 1)];
         for call in [
             ProducerCall::Begin,
             ProducerCall::SendOffsets {
@@ -153,7 +155,8 @@ fn a_partition_that_appears_between_two_assignments_of_one_generation_is_assigne
         rig.run_until(ms(5000), "an assignment", |_| syncs() == 1);
         // The coordinator can't replicate the first assignment until the member has reconnected and
         // sent another.
-        let (ids, coordinator) = (rig.bench.world.ids(), rig.coordinator());
+        let ids = rig.bench.world.ids();
+        let coordinator = rig.coordinator();
         let follower = *ids
             .iter()
             .find(|id| ![coordinator, rig.controller()].contains(id))

@@ -110,7 +110,8 @@ fn producer(idempotent: bool) -> Program {
 fn transaction(release: Option<Release>) -> Program {
     Box::new(move |run| {
         run.link.borrow_mut().release = release;
-        let (group, offsets) = (run.name.clone(), vec![(TopicName::from(TOPIC), 0, 1)]);
+        let group = run.name.clone();
+        let offsets = vec![(TopicName::from(TOPIC), 0, 1)];
         let offsets = ProducerCall::SendOffsets {
             group,
             member: None,

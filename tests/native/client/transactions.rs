@@ -135,7 +135,8 @@ fn a_follower_writes_four_times_for_each_transaction_that_follows_another() {
             }
             [1, 2, 3].map(|id| rig.bench.world.storage(BrokerId(id)).unwrap().writes())
         };
-        let (before, after) = (writes_after(2), writes_after(20));
+        let before = writes_after(2);
+        let after = writes_after(20);
         let least = (0..3).map(|at| (after[at] - before[at]) / 20).min();
         // Its beginning with the end of the last one, its records, its decision, its marker.
         assert_eq!(least, Some(4), "after a pause of {pause} ms");

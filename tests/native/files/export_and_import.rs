@@ -289,7 +289,8 @@ fn an_exported_topic_can_be_imported_under_another_name_record_by_record() {
     assert!(rig.import("copy", &files));
     let again = rig.export("copy", 3, 16 * 1024);
     for partition in 0..3 {
-        let (old, new) = (headers(&files, partition), headers(&again, partition));
+        let old = headers(&files, partition);
+        let new = headers(&again, partition);
         assert_eq!(old.len(), new.len());
         for ((old, old_records), (new, new_records)) in old.iter().zip(&new) {
             assert_eq!(old_records, new_records);
@@ -637,7 +638,8 @@ fn every_call_ends_with_the_brokers_error_or_by_its_deadline() {
     for id in rig.bench.world.ids() {
         rig.bench.world.crash(id);
     }
-    let (begun, turns) = (rig.bench.world.now(), rig.copier.look().turns);
+    let begun = rig.bench.world.now();
+    let turns = rig.copier.look().turns;
     assert!(rig.read("orders", 0, None).unwrap_err().retriable());
     assert!(rig.bench.world.now().since(begun) <= ms(15_010));
     let turns = rig.copier.look().turns - turns;

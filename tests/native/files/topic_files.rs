@@ -51,7 +51,8 @@ fn plan() -> impl Strategy<Value = Plan> {
 
 /// A log with these batches, from offset `start` on.
 fn log(start: i64, plans: &[Plan]) -> Vec<Bytes> {
-    let (mut next, mut epoch) = (start, 0);
+    let mut next = start;
+    let mut epoch = 0;
     let each = plans.iter().map(|plan| {
         let compression = plan.compression;
         let mut builder = BatchBuilder::new(BatchOptions {
@@ -176,7 +177,8 @@ proptest! {
         // before its batch.
         for path in &facts.partitions[0].logs {
             let base: i64 = path[9..29].parse().unwrap();
-            let (log, index) = (&files[path], &files[&path.replace(".log", ".index")]);
+            let log = &files[path];
+            let index = &files[&path.replace(".log", ".index")];
             let mut since = 0;
             let mut entries = index.chunks(8);
             for (header, range) in batches(log).map(Result::unwrap) {

@@ -142,7 +142,8 @@ impl World {
             Op::FailNextWrite => self.storage.fail_next_write(IoError::QuotaExceeded),
             Op::RetryStorage => self.log.retry_storage(),
             Op::Truncate(share) => {
-                let (from, end) = (self.high_watermark.0, self.log.log_end_offset().0);
+                let from = self.high_watermark.0;
+                let end = self.log.log_end_offset().0;
                 let to = Offset(from + (end - from).max(0) * i64::from(*share) / 255);
                 if to > self.log.log_start_offset() {
                     self.log.truncate_to(to);
@@ -150,7 +151,8 @@ impl World {
                 }
             }
             Op::DeleteBefore(share) => {
-                let (start, end) = (self.log.log_start_offset().0, self.high_watermark.0);
+                let start = self.log.log_start_offset().0;
+                let end = self.high_watermark.0;
                 let to = start + (end - start).max(0) * i64::from(*share) / 255;
                 self.log.delete_before(Offset(to), self.now);
             }
@@ -564,7 +566,9 @@ fn an_aborted_transaction_is_forgotten_with_its_marker_even_if_the_cleaning_is_i
         let mut world = World::new(0);
         world.config.segment_bytes = 1 << 20;
         world.log.set_config(world.config.clone());
-        let (id, epoch, time) = (ProducerId(9), ProducerEpoch(0), world.now.as_timestamp());
+        let id = ProducerId(9);
+        let epoch = ProducerEpoch(0);
+        let time = world.now.as_timestamp();
         let append = |world: &mut World, batch: Bytes| {
             world
                 .log

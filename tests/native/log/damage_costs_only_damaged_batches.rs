@@ -100,10 +100,8 @@ fn damaged(whole: &Bytes) -> impl Iterator<Item = Option<Bytes>> {
 }
 
 fn with_chunk(whole: &MemoryStorage, base: Offset, bytes: Option<Bytes>) -> MemoryStorage {
-    let (mut storage, chunks) = (
-        whole.clone(),
-        Vec::from_iter(bytes.map(|bytes| Chunk { base, bytes })),
-    );
+    let mut storage = whole.clone();
+    let chunks = Vec::from_iter(bytes.map(|bytes| Chunk { base, bytes }));
     storage.execute(IoOp::Rewrite {
         log: ID,
         from: base,
@@ -162,7 +160,8 @@ fn a_damaged_chunk_stays_stored_and_all_intact_batches_are_served() {
                     "{case}"
                 );
                 for number in numbers.iter().copied() {
-                    let (batch, offset) = (batch(number), Offset(2 * number));
+                    let batch = batch(number);
+                    let offset = Offset(2 * number);
                     let has = |bytes: &Bytes| bytes.chunks(batch.len()).any(|found| found == batch);
                     let is_lost = has(&intact) && !bytes.as_ref().is_some_and(has);
                     assert_eq!(
@@ -213,18 +212,18 @@ fn a_last_chunk_that_comes_back_hides_no_newer_record() {
     for batches in [4, 7] {
         let whole = filled(&Vec::from_iter(0..batches));
         let Chunk { base, bytes } = whole.last_chunk(ID).unwrap();
-        let (mut storage, reused) = (with_chunk(&whole, base, Some(Bytes::new())), base.plus(1));
+        let mut storage = with_chunk(&whole, base, Some(Bytes::new()));
+        let reused = base.plus(1);
         let (mut log, _) = open(&mut storage, reused);
         for _ in 0..8 {
             log.append_as_leader(&batch(0), LeaderEpoch(9), Instant(0))
                 .unwrap();
             fetch(&mut log, &mut storage, &[]);
         }
-        let (mut storage, end) = (
-            with_chunk(&storage, base, Some(bytes)),
-            log.log_end_offset(),
-        );
-        let (mut log, before) = (open(&mut storage, end).0, storage.chunks(ID));
+        let mut storage = with_chunk(&storage, base, Some(bytes));
+        let end = log.log_end_offset();
+        let mut log = open(&mut storage, end).0;
+        let before = storage.chunks(ID);
         let from = |at| log.supply(&storage.read(ID, at, 1 << 20), at, end, 1 << 20, true);
         assert_eq!(
             from(base),
@@ -238,7 +237,8 @@ fn a_last_chunk_that_comes_back_hides_no_newer_record() {
             reused
         );
 
-        let (min_lag, delete_retention) = (Duration::ZERO, Duration::ZERO);
+        let min_lag = Duration::ZERO;
+        let delete_retention = Duration::ZERO;
         let compaction = Some(CompactionRules {
             min_lag,
             max_lag: None,
@@ -261,14 +261,10 @@ fn a_damaged_row_costs_no_record() {
     let whole = filled(&numbers);
     for SegmentRow { base, bytes } in whole.recovered().logs.remove(&ID).unwrap().rows {
         for (case, bytes) in damaged(&bytes).enumerate() {
-            let (case, is_noticed) = (
-                format!("row {base}, damage {case}"),
-                bytes.is_some() || base.0 < 24,
-            );
-            let (mut storage, rows) = (
-                whole.clone(),
-                Vec::from_iter(bytes.map(|bytes| SegmentRow { base, bytes })),
-            );
+            let case = format!("row {base}, damage {case}");
+            let is_noticed = bytes.is_some() || base.0 < 24;
+            let mut storage = whole.clone();
+            let rows = Vec::from_iter(bytes.map(|bytes| SegmentRow { base, bytes }));
             storage.execute(IoOp::Rewrite {
                 log: ID,
                 from: END,
@@ -328,7 +324,9 @@ fn a_lost_row_is_repaired_from_a_log_start_inside_its_segment() {
 
 /// Transactions of three records and a marker. Only the third is committed.
 fn with_transactions() -> (PartitionLog, MemoryStorage) {
-    let (mut whole, id, epoch) = (MemoryStorage::default(), ProducerId(5), ProducerEpoch(0));
+    let mut whole = MemoryStorage::default();
+    let id = ProducerId(5);
+    let epoch = ProducerEpoch(0);
     let (mut log, _) = open(&mut whole, Offset::ZERO);
     for number in 0..30 {
         let producer = Some((id, epoch, number));
@@ -382,7 +380,8 @@ fn an_unreadable_or_deleted_row_commits_no_aborted_transaction() {
         .iter()
         .flat_map(|segment| [(segment, 0), (segment, 1)])
     {
-        let (mut storage, gone) = (whole.clone(), vec![segment.base]);
+        let mut storage = whole.clone();
+        let gone = vec![segment.base];
         let rows = vec![
             SegmentRow {
                 base: segment.base,

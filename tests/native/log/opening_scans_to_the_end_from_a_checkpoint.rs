@@ -115,8 +115,11 @@ fn only_what_follows_a_checkpoint_is_read() {
 fn a_checkpoint_whose_chunk_is_lost_does_not_count() {
     let mut storage = Counting::default();
     let log = write(&mut storage, 0, 50, Some(32 << 10)).id();
-    let (from, to, chunks, rows, gone) =
-        (Offset(70), Offset(100), Vec::new(), Vec::new(), Vec::new());
+    let from = Offset(70);
+    let to = Offset(100);
+    let chunks = Vec::new();
+    let rows = Vec::new();
+    let gone = Vec::new();
     storage.execute(IoOp::Rewrite {
         log,
         from,

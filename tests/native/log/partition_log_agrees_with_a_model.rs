@@ -251,7 +251,8 @@ impl World {
     }
 
     fn at(&self, share: u8) -> Offset {
-        let (start, end) = (self.log.log_start_offset().0, self.log.log_end_offset().0);
+        let start = self.log.log_start_offset().0;
+        let end = self.log.log_end_offset().0;
         Offset(start + (end - start) * i64::from(share) / 255)
     }
 
@@ -721,7 +722,8 @@ fn run(config: LogConfig, ops: &[Op]) {
     world.submit();
     world.settle();
     world.check();
-    let (start, end) = (world.log.log_start_offset(), world.log.log_end_offset());
+    let start = world.log.log_start_offset();
+    let end = world.log.log_end_offset();
     let mut at = start;
     while at < end {
         world.read(at, end, 500, true);

@@ -52,7 +52,8 @@ fn same_as_with_kafka(program: &str, arguments: &[&str], expected: &str) {
         &[&[cluster.bootstrap_servers().as_str()], arguments].concat(),
     );
     let mut differences = String::new();
-    let (mut found, mut wanted) = (printed.lines(), expected.lines());
+    let mut found = printed.lines();
+    let mut wanted = expected.lines();
     loop {
         match (found.next(), wanted.next()) {
             (None, None) => break,

@@ -283,7 +283,8 @@ fn print_our_batches() {
             ..BatchOptions::default()
         });
         for i in 0..200usize {
-            let (key, value) = (format!("key-{i}"), format!("tabmq {} ", i * i).repeat(i));
+            let key = format!("key-{i}");
+            let value = format!("tabmq {} ", i * i).repeat(i);
             let time = 1_700_000_000_000 + i as i64;
             builder.push(time, Some(key.as_bytes()), Some(value.as_bytes()), &[]);
         }

@@ -58,7 +58,8 @@ fn an_outage_shows_that_a_restarted_replica_must_not_lead_unchecked() {
 fn each_known_bug_is_found_within_the_fixed_seeds() {
     // Some bugs are found by assertions in the core, whose panic messages need not be printed.
     std::panic::set_hook(Box::new(|_| {}));
-    let (next, results) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
+    let next = AtomicUsize::new(0);
+    let results = Mutex::new(Vec::new());
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
     std::thread::scope(|scope| {
         for _ in 0..threads {

@@ -33,11 +33,9 @@ fn no_later_seed_violates_an_invariant() {
 
 fn check(seeds: Vec<u64>) {
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
-    let (next, acked, failures) = (
-        AtomicUsize::new(0),
-        AtomicU64::new(0),
-        Mutex::new(Vec::<Failure>::new()),
-    );
+    let next = AtomicUsize::new(0);
+    let acked = AtomicU64::new(0);
+    let failures = Mutex::new(Vec::<Failure>::new());
     std::thread::scope(|scope| {
         for _ in 0..threads {
             scope.spawn(|| {
@@ -50,7 +48,8 @@ fn check(seeds: Vec<u64>) {
         }
     });
     let failures = failures.into_inner().unwrap();
-    let (failed, all) = (failures.len(), seeds.len());
+    let failed = failures.len();
+    let all = seeds.len();
     assert!(
         failures.is_empty(),
         "{failed} of {all} seeds failed; the first:\n{}",
@@ -64,7 +63,8 @@ fn check(seeds: Vec<u64>) {
 fn the_run_of_one_seed_is_the_same_twice() {
     for seed in 1..=5 {
         let plan = Plan::draw(seed);
-        let (first, second) = (run(&plan), run(&plan));
+        let first = run(&plan);
+        let second = run(&plan);
         assert_eq!(
             (first.events, first.digest),
             (second.events, second.digest),

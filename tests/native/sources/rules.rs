@@ -114,7 +114,9 @@ fn modules() -> BTreeMap<Vec<String>, String> {
 
 /// The paths at the beginning of `text`, as in a `use`: one, or several in braces.
 fn paths(text: &str) -> Vec<Vec<&str>> {
-    let (mut found, mut path, mut groups) = (Vec::new(), Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut path = Vec::new();
+    let mut groups = Vec::new();
     let mut rest = text;
     loop {
         rest = rest.trim_start();

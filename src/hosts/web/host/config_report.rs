@@ -43,7 +43,8 @@ impl ConfigReport {
             return None;
         }
         let image = broker.image();
-        let (mut configs, mut entries) = (BTreeSet::new(), image.quotas().len());
+        let mut configs = BTreeSet::new();
+        let mut entries = image.quotas().len();
         for (resource, values) in image.all_configs() {
             entries += values.len();
             configs.extend(values.keys().map(|name| (resource.kind(), name)));

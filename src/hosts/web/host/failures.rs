@@ -93,10 +93,8 @@ impl Inner {
         if self.fenced.get() {
             return;
         }
-        let (known, stall) = (
-            self.failures.get(),
-            Pending::tick().filter(|(_, age)| *age > STALL_SECONDS),
-        );
+        let known = self.failures.get();
+        let stall = Pending::tick().filter(|(_, age)| *age > STALL_SECONDS);
         self.failures.set(Failures {
             is_watching: false,
             is_stalled: stall.is_some(),

@@ -220,8 +220,9 @@ impl Inner {
     /// log.
     pub(super) fn tell_damage(&self) {
         let tell = |topic: &str, end, bytes_cut, why: Coded| {
-            let (topic, partition, reason) =
-                (TopicName::from(topic), PartitionIndex(0), why.text.clone());
+            let topic = TopicName::from(topic);
+            let partition = PartitionIndex(0);
+            let reason = why.text.clone();
             let event = ClusterEvent::LogRecovered {
                 topic,
                 partition,

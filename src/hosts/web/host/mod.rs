@@ -170,7 +170,8 @@ impl BrokerHost {
     pub fn connect_peer(&self, broker: i32, port: MessagePort) {
         let id = BrokerId(broker);
         self.disconnect_peer(broker);
-        let (this, told) = (self.inner.this.clone(), self.inner.this.clone());
+        let this = self.inner.this.clone();
+        let told = self.inner.this.clone();
         let receive = move |lane, answer, bytes| {
             if let Some(inner) = this.upgrade() {
                 let from = Conn::Peer {

@@ -9,7 +9,8 @@ impl Inner {
     /// Call it before the outputs of a turn are carried out, so that the peers wake before they get
     /// them.
     pub(super) fn agree_on_sleep(&self, now: Instant) {
-        let (mut broker, peers) = (self.broker.borrow_mut(), self.peers.borrow());
+        let mut broker = self.broker.borrow_mut();
+        let peers = self.peers.borrow();
         let is_idle = broker.is_idle(now) && peers.values().all(|link| link.is_sound());
         peers.values().for_each(|link| link.tell_idle(is_idle));
         broker.set_asleep(

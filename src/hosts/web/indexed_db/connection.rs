@@ -193,7 +193,8 @@ async fn complete<T>(
     });
     let (sender, ended) = oneshot::channel();
     let sender = RefCell::new(Some(sender));
-    let (watched, mut failure) = (transaction.clone(), None::<DomException>);
+    let watched = transaction.clone();
+    let mut failure = None::<DomException>;
     let on_end = Closure::<dyn FnMut(Event)>::new(move |event: Event| {
         let outcome = match event.type_().as_str() {
             "error" => {
@@ -312,7 +313,8 @@ async fn open(name: &str, may_create: bool) -> Result<Open, IoError> {
     request.set_onsuccess(Some(on_end.as_ref().unchecked_ref()));
     request.set_onerror(Some(on_end.as_ref().unchecked_ref()));
     let gone = Rc::new(Cell::new(false));
-    let (upgraded, is_gone) = (request.clone(), Rc::clone(&gone));
+    let upgraded = request.clone();
+    let is_gone = Rc::clone(&gone);
     let on_upgrade =
         Closure::<dyn FnMut(IdbVersionChangeEvent)>::new(move |event: IdbVersionChangeEvent| {
             let Some(transaction) = upgraded.transaction() else {

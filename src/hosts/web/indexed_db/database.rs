@@ -68,7 +68,8 @@ impl Stores {
                 self.unreadable.all(&self.connection, SEGMENTS).await?,
             ],
         };
-        let (mut inventory, mut inline_owner) = (Inventory::default(), None);
+        let mut inventory = Inventory::default();
+        let mut inline_owner = None;
         for (keys, values) in stores {
             for (key, value) in keys.iter().zip(values.iter()) {
                 if let Some(key) = key.as_string() {
@@ -168,13 +169,11 @@ impl Database for Stores {
                 include(&mut stores, SEGMENTS);
             }
         }
-        let (mut mode, mut inline, mut tidies) = (
-            Mode::Write {
-                strict: commit.flush,
-            },
-            None,
-            false,
-        );
+        let mut mode = Mode::Write {
+            strict: commit.flush,
+        };
+        let mut inline = None;
+        let mut tidies = false;
         if let Some(turns) = &self.turns {
             turns.prepare(&self.connection).await?;
             mode = turns.mode(commit.flush);
@@ -257,7 +256,8 @@ impl Database for Intact<'_> {
             row_sizes,
             ..
         } = self.0;
-        let (mut stores, mut readings) = (Vec::new(), Vec::new());
+        let mut stores = Vec::new();
+        let mut readings = Vec::new();
         for read in reads {
             include(&mut stores, store_of(read.log));
             readings.push(Reading::new(read, row_sizes.borrow().get(&read.log)));

@@ -64,7 +64,8 @@ impl Listing {
         match self {
             Listing::KeysAndValues(keys, values) => Ok((list(keys)?, list(values)?)),
             Listing::Records(records) => {
-                let (keys, values) = (Array::new(), Array::new());
+                let keys = Array::new();
+                let values = Array::new();
                 for record in list(records)?.iter().map(JsCast::unchecked_into::<Record>) {
                     keys.push(&record.key());
                     values.push(&record.value());

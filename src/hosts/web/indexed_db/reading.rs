@@ -164,7 +164,8 @@ impl Reading {
     }
 
     fn ask_for_page(&mut self, chunks: &IdbObjectStore) -> Result<(), JsValue> {
-        let (mut from, mut last) = (self.from, self.last.as_ref());
+        let mut from = self.from;
+        let mut last = self.last.as_ref();
         let mut ask = |until: Option<Offset>, count: u32| {
             let range = js(page(self.log, from, last.take(), until))?;
             from = until.unwrap_or(from);
@@ -227,7 +228,8 @@ impl Reading {
             }
         }
         if !rows.is_empty() {
-            let (mut keys, mut values) = (Array::new(), Array::new());
+            let mut keys = Array::new();
+            let mut values = Array::new();
             for (part, count) in rows {
                 let (its_keys, its_values) = part.lists()?;
                 (keys, values) = (keys.concat(&its_keys), values.concat(&its_values));
@@ -285,10 +287,8 @@ impl Reading {
             .first_base
             .map_or(0, |first| self.next_base.0 - first.0)
             / self.row_count as i64;
-        let (pieces, is_aligned) = (
-            self.row_count / self.rows.len().max(1),
-            self.first_base == Some(self.from),
-        );
+        let pieces = self.row_count / self.rows.len().max(1);
+        let is_aligned = self.first_base == Some(self.from);
         Some((
             self.log,
             RowSize {

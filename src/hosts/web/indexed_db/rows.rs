@@ -200,7 +200,8 @@ impl Assembly {
                 bytes: bytes_of(value),
             });
         };
-        let (piece, pieces) = (piece as usize, pieces as usize);
+        let piece = piece as usize;
+        let pieces = pieces as usize;
         if self
             .open
             .as_ref()

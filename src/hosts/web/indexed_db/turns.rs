@@ -105,7 +105,8 @@ impl Turns {
         .map_err(|error| thrown(&error))?;
         connection.own_rows.replace(Some(own_rows));
         let prompt = aborts_when_told_at_once(connection, first).await;
-        let (unsure, lost) = (Cell::new(false), Cell::new(false));
+        let unsure = Cell::new(false);
+        let lost = Cell::new(false);
         Ok(Turns {
             epoch,
             life,
@@ -284,8 +285,10 @@ async fn change<T: 'static>(
     let requests = |transaction: &IdbTransaction| {
         let store = transaction.object_store(META)?;
         let request = ask(&store)?;
-        let (asked, transaction) = (request.clone(), transaction.clone());
-        let (answer, given) = (Rc::clone(&answer), Rc::clone(&given));
+        let asked = request.clone();
+        let transaction = transaction.clone();
+        let answer = Rc::clone(&answer);
+        let given = Rc::clone(&given);
         let on_success = Closure::once_into_js(move || {
             let found = asked.result().map_err(|error| thrown(&error));
             let made = found.and_then(|found| answer(&store, found));

@@ -85,7 +85,8 @@ impl Unreadable {
         connection: &Connection,
         store: &'static str,
     ) -> Result<(Array, Array), IoError> {
-        let (keys, values) = (Array::new(), Array::new());
+        let keys = Array::new();
+        let values = Array::new();
         for page in keys_in(connection, store, &JsValue::UNDEFINED, 0)
             .await?
             .chunks(PAGE_ROWS)
@@ -100,9 +101,12 @@ impl Unreadable {
 
     /// As `Database::read`.
     pub async fn read(&self, connection: &Connection, read: Read) -> Result<Vec<Chunk>, IoError> {
-        let (store, first) = (store_of(read.log), floor(connection, read).await?);
-        let (mut chunks, mut damaged) = (Assembly::default(), Vec::new());
-        let (mut last, mut bytes) = (None, 0);
+        let store = store_of(read.log);
+        let first = floor(connection, read).await?;
+        let mut chunks = Assembly::default();
+        let mut damaged = Vec::new();
+        let mut last = None;
+        let mut bytes = 0;
         'pages: loop {
             let range = page(read.log, first, last.as_ref(), None)?.into();
             let keys = keys_in(connection, store, &range, PAGE_ROWS as u32).await?;
@@ -159,7 +163,9 @@ impl Unreadable {
         };
         let mut has_probed = false;
         loop {
-            let (mut rows, mut doubt, mut failing_ms) = (Vec::new(), None, PATIENCE_MS);
+            let mut rows = Vec::new();
+            let mut doubt = None;
+            let mut failing_ms = PATIENCE_MS;
             for (key, request) in keys
                 .iter()
                 .zip(connection.transact(&[store], Mode::ReadEach, get).await?)
@@ -193,7 +199,8 @@ impl Unreadable {
 
     /// Returns the time for which this value has failed.
     fn note_failure(&self, name: String) -> f64 {
-        let (now, mut suspects) = (clock::now_ms(), self.suspects.borrow_mut());
+        let now = clock::now_ms();
+        let mut suspects = self.suspects.borrow_mut();
         suspects.retain(|_, suspect| now - suspect.failed_at < FORGET_MS);
         let failing_ms = match suspects.get(&name) {
             Some(known) => known.failing_ms + (now - known.failed_at).min(STEP_MS_MAX),
@@ -237,7 +244,8 @@ async fn probe(name: &str) -> Result<(), IoError> {
     // Browsers compress values.
     let mut rng = Rng::new(0);
     let noise: Vec<u8> = (0..PROBE_BYTES).map(|_| rng.next_u64() as u8).collect();
-    let (connection, key) = (Connection::open(name).await?, JsValue::from(0));
+    let connection = Connection::open(name).await?;
+    let key = JsValue::from(0);
     let put = |transaction: &IdbTransaction| {
         store_in(transaction, META)?.put_with_key(&value_of(&noise), &key)
     };
@@ -254,10 +262,8 @@ async fn probe(name: &str) -> Result<(), IoError> {
 
 /// The base of the chunk with which a read begins, or an offset below it.
 async fn floor(connection: &Connection, Read { log, from, .. }: Read) -> Result<Offset, IoError> {
-    let (store, up_to) = (
-        store_of(log),
-        JsValue::from(span(log, Offset(-1), from.plus(1))?),
-    );
+    let store = store_of(log);
+    let up_to = JsValue::from(span(log, Offset(-1), from.plus(1))?);
     let ask = |transaction: &IdbTransaction| {
         store_in(transaction, store)?
             .open_key_cursor_with_range_and_direction(&up_to, IdbCursorDirection::Prev)

@@ -180,11 +180,9 @@ impl Broker {
     /// The reply for a request that is not to be carried out. Otherwise `body` loses the parts that
     /// have got an error.
     pub(super) fn fault_for(&mut self, asked: &Asked, body: &mut Request) -> Option<Reply> {
-        let (source, api, client_id) = (
-            self.faults.source?,
-            body.key(),
-            &asked.client.as_ref()?.client_id,
-        );
+        let source = self.faults.source?;
+        let api = body.key();
+        let client_id = &asked.client.as_ref()?.client_id;
         // Beforehand, because `apply` takes parts out of the request.
         let requesters = causes::requesters_of(body);
         let injected = match source {
@@ -240,7 +238,8 @@ impl Broker {
             share_fetch::name_all(fetch, self.shares.session_partitions(fetch));
         }
         let mut left = self.targets_of(body);
-        let (mut partial, mut rest) = (Vec::new(), None);
+        let mut partial = Vec::new();
+        let mut rest = None;
         for rule in rules {
             let found = left.iter().find(|target| rule.matches(target));
             if (found.is_none() && rule.has_filter())

@@ -384,7 +384,8 @@ impl Visitor<'_> {
 
     fn visit(&mut self, topic: &Topic, partition: Option<i32>, partition_at: usize) -> bool {
         let Self { list_at, at, .. } = *self;
-        let (group, topic) = (self.group.clone(), Some(topic.clone()));
+        let group = self.group.clone();
+        let topic = Some(topic.clone());
         (self.keep)(Target {
             group,
             topic,

@@ -37,7 +37,9 @@ fn add_group(response: &mut Response, failure: &Failure, group: &StrBytes) {
             $(entry.$field = $value;)*
         }};
     }
-    let (name, id, error_message) = (group.clone(), GroupId(group.clone()), message());
+    let name = group.clone();
+    let id = GroupId(group.clone());
+    let error_message = message();
     macro_rules! resource {
         ($list:expr) => {
             entry!($list, resource_type: Resource::GROUP, resource_name: name, error_message: error_message)

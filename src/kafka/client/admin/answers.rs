@@ -293,7 +293,8 @@ pub(super) fn conclude(
             Response::DescribeConfigs(body) => {
                 let mut all = Vec::new();
                 for result in &body.results {
-                    let (kind, name) = (result.resource_type, &result.resource_name);
+                    let kind = result.resource_type;
+                    let name = &result.resource_name;
                     check_configs(result.error_code, result.error_message.as_ref(), kind, name)?;
                     let entries = result.configs.iter().map(|config| ConfigValue {
                         config_name: config.name.to_string(),

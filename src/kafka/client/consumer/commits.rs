@@ -838,7 +838,8 @@ mod tests {
     #[test]
     fn offsets_are_committed_in_the_generation_in_which_their_partitions_were_assigned_and_in_no_other()
      {
-        let (now, wait) = (Instant(1000), Duration::from_secs(5));
+        let now = Instant(1000);
+        let wait = Duration::from_secs(5);
         for (generation, is_sent) in [(1, true), (2, false)] {
             let mut net = Net::new("alone".to_owned(), vec![("broker".to_owned(), 9092)], wait);
             let mut coordinator = Coordinator::new(KeyType::Group, "readers".to_owned(), wait);

@@ -101,7 +101,8 @@ impl Deliveries {
         while batches.len() < poll.batches_max
             && let Some((tp, batch)) = fetcher.next_batch(now, self.demand, |tp| self.is_free(tp))
         {
-            let ((first, next), leader_epoch) = (batch.offsets(), batch.leader_epoch);
+            let (first, next) = batch.offsets();
+            let leader_epoch = batch.leader_epoch;
             self.batches.insert(
                 tp,
                 WithHost {

@@ -546,7 +546,8 @@ impl Consumer {
         if self.deliveries.is_busy_with(|_| true) {
             closing.handlers_work(now);
         }
-        let (call, over) = (closing.call, closing.is_over(now));
+        let call = closing.call;
+        let over = closing.is_over(now);
         if self.leave(now) || over {
             self.closing = None;
             self.closed = true;

@@ -512,7 +512,8 @@ impl Classic {
                     // The host was asked in an earlier turn.
                     return;
                 }
-                let (assignor, topics) = (self.assignor.clone(), counts.keys().cloned().collect());
+                let assignor = self.assignor.clone();
+                let topics = counts.keys().cloned().collect();
                 self.events.push_back(Event::Assign {
                     generation,
                     assignor,

@@ -286,10 +286,8 @@ impl Net {
         self.metadata_version += 1;
         let earlier = std::mem::take(&mut self.brokers);
         for broker in &body.brokers {
-            let (id, address) = (
-                BrokerId(broker.node_id.0),
-                (broker.host.to_string(), broker.port as u16),
-            );
+            let id = BrokerId(broker.node_id.0);
+            let address = (broker.host.to_string(), broker.port as u16);
             if !earlier.contains_key(&id) {
                 // The broker is back.
                 self.lost.remove(&address);

@@ -118,7 +118,8 @@ impl Versions {
     }
 
     fn newest(&self, api: ApiKey, version_max: i16) -> Option<i16> {
-        let ((low, high), (min, max)) = (*self.0.get(&(api as i16))?, supported_versions(api));
+        let (low, high) = *self.0.get(&(api as i16))?;
+        let (min, max) = supported_versions(api);
         let best = high.min(max).min(version_max);
         (best >= low.max(min)).then_some(best)
     }

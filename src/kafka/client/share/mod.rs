@@ -358,7 +358,8 @@ impl ShareConsumer {
     /// the sessions are closed with the last acknowledgements, and the member leaves its group.
     fn close_if_left(&mut self, now: Instant) {
         let Some(closing) = &self.closing else { return };
-        let (call, over) = (closing.call, closing.is_over(now));
+        let call = closing.call;
+        let over = closing.is_over(now);
         let released = self.sessions.are_closed();
         if released && self.started {
             self.in_group(now, |membership, turn| membership.leave(turn));

@@ -141,7 +141,8 @@ impl Session {
     /// Extends the locks that are due. `every`: the time until they are due again. `extends`: also
     /// of the host's records. Otherwise those are lost.
     pub fn renew_due(&mut self, now: Instant, every: Duration, extends: bool) {
-        let (acks, acks_at) = (&mut self.acks, &mut self.acks_at);
+        let acks = &mut self.acks;
+        let acks_at = &mut self.acks_at;
         for unread in self
             .unread
             .iter_mut()
@@ -410,7 +411,8 @@ fn acknowledgements(acks: &Acks) -> SortedMap<Partition, Vec<(i64, i64, Vec<i8>)
     let mut partitions: SortedMap<Partition, Vec<(i64, i64, Vec<i8>)>> = SortedMap::new();
     let mut acks = acks.iter().peekable();
     while let Some((&(partition, first), ack)) = acks.next() {
-        let (mut last, mut types) = (first, vec![*ack]);
+        let mut last = first;
+        let mut types = vec![*ack];
         while let Some((_, ack)) = acks.next_if(|(place, _)| **place == (partition, last + 1)) {
             last += 1;
             types.push(*ack);

@@ -216,7 +216,8 @@ impl Alone {
             _ => None,
         });
         let each = batches.flatten().flat_map(|batch| {
-            let (first, count) = (batch.first_delivery, batch.delivery_count);
+            let first = batch.first_delivery;
+            let count = batch.delivery_count;
             let records = batch.batch.records.into_iter().enumerate();
             records.map(move |(at, record)| (record.offset.0, first + at as u64, count))
         });

@@ -79,11 +79,9 @@ impl Unread {
         };
         let batch = decoded.take(self.partition, header, &self.bytes.slice(range.clone()))?;
         self.bytes = self.bytes.slice(range.end..);
-        let (first, last, bytes) = (
-            batch.header.base_offset.0,
-            batch.header.last_offset().0,
-            batch.bytes,
-        );
+        let first = batch.header.base_offset.0;
+        let last = batch.header.last_offset().0;
+        let bytes = batch.bytes;
         // Mostly the member has the whole batch, and then its records need no copy.
         if let Some(range) = self.ranges.front_mut()
             && (range.first_offset == first && range.last_offset >= last && last < i64::MAX)

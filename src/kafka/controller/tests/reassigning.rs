@@ -38,7 +38,8 @@ impl Bench {
         let plain = |ids: &[messages::BrokerId]| ids.iter().map(|id| id.0).collect();
         let topics = response.topics.iter().flat_map(|topic| {
             topic.partitions.iter().map(|partition| {
-                let (adding, removing) = (&partition.adding_replicas, &partition.removing_replicas);
+                let adding = &partition.adding_replicas;
+                let removing = &partition.removing_replicas;
                 (topic.name.to_string(), plain(adding), plain(removing))
             })
         });

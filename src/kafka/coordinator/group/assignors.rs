@@ -60,10 +60,8 @@ fn simple(
         // Each topic begins with another member, so that topics of one partition do not all go to
         // the first.
         for at in 0..all.len().max(subscribers.len()) {
-            let (id, place) = (
-                subscribers.get((turn + at) % subscribers.len()),
-                all.get(at % all.len()),
-            );
+            let id = subscribers.get((turn + at) % subscribers.len());
+            let place = all.get(at % all.len());
             if let (Some(target), Some(place)) = (id.and_then(|id| targets.get_mut(*id)), place) {
                 target.insert(*place);
             }

@@ -225,7 +225,8 @@ impl Shard {
         group: &ConsumerGroup,
         request: SyncGroupRequest,
     ) -> SyncGroupResponse {
-        let (name, id) = (request.group_id.as_str(), request.member_id.as_str());
+        let name = request.group_id.as_str();
+        let id = request.member_id.as_str();
         let found = group.classic_member(
             id,
             request.group_instance_id.as_deref(),
@@ -273,7 +274,8 @@ impl Shard {
         group: &ConsumerGroup,
         request: &HeartbeatRequest,
     ) -> Result<(), ErrorCode> {
-        let (name, id) = (request.group_id.as_str(), request.member_id.as_str());
+        let name = request.group_id.as_str();
+        let id = request.member_id.as_str();
         let instance = request.group_instance_id.as_deref();
         let (member, classic, current) =
             group.classic_member(id, instance, request.generation_id)?;

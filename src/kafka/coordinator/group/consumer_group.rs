@@ -466,7 +466,8 @@ pub fn hash_of(topics: &SortedSet<TopicName>, known: &SortedMap<TopicName, Known
 
 /// The next assignment of a member of a share group.
 pub fn next_share(group: &ConsumerGroup, member: &str, topics: &SortedSet<TopicId>) -> Current {
-    let (current, epoch) = (group.current(member), group.target_epoch().epoch);
+    let current = group.current(member);
+    let epoch = group.target_epoch().epoch;
     let mut target = group.target(member);
     target.retain(|place| topics.contains(&place.topic_id));
     let assigned = target.iter().map(|place| (*place, epoch)).collect();
@@ -518,7 +519,8 @@ pub fn next_assignment(
     }
     // The member has left topics. It gives up their partitions, even before a new target is
     // computed.
-    let (mut assigned, mut revoking) = (Owned::new(), current.revoking.clone());
+    let mut assigned = Owned::new();
+    let mut revoking = current.revoking.clone();
     for (place, epoch) in &current.assigned {
         let list = if topics.contains(&place.topic_id) {
             &mut assigned
@@ -551,7 +553,8 @@ fn toward_target(
     let epoch = group.target_epoch().epoch;
     let mut target = group.target(member);
     target.retain(|place| topics.contains(&place.topic_id));
-    let (mut assigned, mut revoked) = (Owned::new(), Owned::new());
+    let mut assigned = Owned::new();
+    let mut revoked = Owned::new();
     for (place, since) in &current.assigned {
         let list = if target.contains(place) {
             &mut assigned

@@ -190,7 +190,8 @@ impl Shard {
         draft.reconcile(turn, &id, owned.as_ref(), resubscribed);
 
         let config = turn.shared.config_of(&draft.name).consumer;
-        let (session, interval) = (config.session_timeout, config.heartbeat_interval);
+        let session = config.session_timeout;
+        let interval = config.heartbeat_interval;
         let current = draft.group.current(&id);
         if joins && draft.records.is_empty() {
             // A coordinator that was replaced can commit no record, and so hands out no partitions.

@@ -293,10 +293,8 @@ impl Shard {
     ) {
         let mut records = Vec::new();
         for name in names {
-            let (classic, consumer) = (
-                self.groups.remove(name.as_str()),
-                self.hard.modern_group(name),
-            );
+            let classic = self.groups.remove(name.as_str());
+            let consumer = self.hard.modern_group(name);
             for (topic, partitions) in self.hard.offsets_of(name).into_iter().flatten() {
                 records.extend(
                     partitions

@@ -82,7 +82,8 @@ impl Draft {
     /// Replaces the id of a static member that has come back. The new id keeps the assignment.
     pub(super) fn rename(&mut self, old: &str, new: &str) {
         let subscriber = self.group.members().get(old).cloned();
-        let (target, current) = (self.group.target(old), self.group.current(old));
+        let target = self.group.target(old);
+        let current = self.group.current(old);
         self.delete(old);
         self.change(GroupChange::Subscriber(new.to_owned(), subscriber));
         self.change(GroupChange::Target(new.to_owned(), Some(target)));
@@ -201,7 +202,8 @@ impl Draft {
         before: &ConsumerGroup,
         resubscribed: bool,
     ) {
-        let (shared, now) = (&*turn.shared, turn.date().as_timestamp());
+        let shared = &*turn.shared;
+        let now = turn.date().as_timestamp();
         self.forget_patterns();
         if resubscribed
             || before.assignor() != self.group.assignor()
@@ -209,7 +211,8 @@ impl Draft {
         {
             self.next_epoch(shared);
         }
-        let (epoch, target) = (self.group.epoch().epoch, self.group.target_epoch());
+        let epoch = self.group.epoch().epoch;
+        let target = self.group.target_epoch();
         let interval = shared
             .config_of(&self.name)
             .consumer
@@ -264,10 +267,8 @@ impl Draft {
             .shared
             .topics_with_ids(&self.group.topics_of(subscriber));
         let topics: SortedSet<TopicId> = topics.into_iter().map(|(topic, _)| topic).collect();
-        let (timeout, is_classic) = (
-            subscriber.rebalance_timeout_ms,
-            subscriber.classic.is_some(),
-        );
+        let timeout = subscriber.rebalance_timeout_ms;
+        let is_classic = subscriber.classic.is_some();
         let next = match self.group.kind() {
             GroupKind::Consumer => {
                 next_assignment(&self.group, member, &topics, owned, resubscribed)

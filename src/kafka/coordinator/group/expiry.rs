@@ -69,10 +69,8 @@ impl Shard {
 
     /// The same for consumer groups, whose offsets expire a time after their commit.
     fn expire_consumer_groups(&self, turn: &mut ShardTurn<'_>, records: &mut Vec<GroupRecord>) {
-        let (now, retention) = (
-            turn.date().as_timestamp(),
-            turn.shared.settings.offsets_retention.as_millis() as i64,
-        );
+        let now = turn.date().as_timestamp();
+        let retention = turn.shared.settings.offsets_retention.as_millis() as i64;
         for (name, _) in self.hard.groups() {
             let Some(group) = self
                 .hard

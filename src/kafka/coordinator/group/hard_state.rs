@@ -213,8 +213,10 @@ impl HardState {
         };
         self.last_pending += 1;
         let order = self.last_pending;
-        let (group, topic, partition, value) =
-            (group.clone(), topic.clone(), *partition, value.clone());
+        let group = group.clone();
+        let topic = topic.clone();
+        let partition = *partition;
+        let value = value.clone();
         self.pending.insert(
             order,
             Pending {

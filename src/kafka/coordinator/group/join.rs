@@ -316,7 +316,8 @@ impl ClassicGroup {
                     .map(|member| (member.id.clone(), member.assignment.clone()))
                     .collect();
                 let record = self.record(&assignment);
-                let (group, generation) = (self.id().to_owned(), self.generation);
+                let group = self.id().to_owned();
+                let generation = self.generation;
                 let replaced = StaticReplaced {
                     generation,
                     old_id: old.id,

@@ -245,8 +245,9 @@ impl GroupCoordinator {
             downgrades: matches!(policy.as_deref(), Some("bidirectional" | "downgrade")),
             migrates: policy.as_deref() != Some("disabled"),
         };
-        let (gathers, topic_names, configured) =
-            (SortedMap::new(), SortedMap::new(), SortedMap::new());
+        let gathers = SortedMap::new();
+        let topic_names = SortedMap::new();
+        let configured = SortedMap::new();
         let matches = matches::Matches::default();
         Self::leading_nothing(Shared {
             settings,

@@ -348,10 +348,8 @@ fn member_may_commit(
     request: &OffsetCommitRequest,
     in_transaction: bool,
 ) -> Result<(), ErrorCode> {
-    let (id, epoch) = (
-        request.member_id.as_str(),
-        request.generation_id_or_member_epoch,
-    );
+    let id = request.member_id.as_str();
+    let epoch = request.generation_id_or_member_epoch;
     let is_anonymous = epoch < 0 && id.is_empty() && request.group_instance_id.is_none();
     if (epoch < 0 && group.members().is_empty()) || (in_transaction && is_anonymous) {
         return Ok(());
@@ -497,7 +495,8 @@ impl GroupCoordinator {
         txn: OpenTxn,
         request: TxnOffsetCommitRequest,
     ) {
-        let (token, version) = (call.token, call.version);
+        let token = call.token;
+        let version = call.version;
         let commit = GroupRequest::from(as_commit(&request));
         let like = if version >= TXN_BY_ID {
             BY_ID

@@ -197,7 +197,8 @@ fn report_offset(
     partition: PartitionIndex,
     offset: Offset,
 ) {
-    let (group, topic) = (group.to_owned(), topic.clone());
+    let group = group.to_owned();
+    let topic = topic.clone();
     turn.fx.event(ClusterEvent::OffsetsCommitted {
         group,
         topic,

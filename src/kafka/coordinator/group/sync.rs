@@ -104,7 +104,8 @@ impl ClassicGroup {
             .map(|one| (one.member_id.to_string(), one.assignment))
             .collect();
         let record = self.record(&assignment);
-        let (group, generation) = (self.id().to_owned(), self.generation);
+        let group = self.id().to_owned();
+        let generation = self.generation;
         turn.write(vec![record]);
         turn.then(move |shard, turn, written| {
             if let Some(group) = shard.groups.get_mut(&group) {

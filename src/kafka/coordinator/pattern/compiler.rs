@@ -183,7 +183,8 @@ impl Compiler<'_> {
     }
 
     fn begin_group(&mut self) -> Result<(), Invalid> {
-        let (start, flags) = (self.program.len(), self.scanner.flags);
+        let start = self.program.len();
+        let flags = self.scanner.flags;
         if self.scanner.group()? {
             let group = Group {
                 start,
@@ -209,10 +210,8 @@ impl Compiler<'_> {
     }
 
     fn end_group(&mut self, outer: Group) {
-        let (group, end) = (
-            std::mem::replace(&mut self.group, outer),
-            self.program.len(),
-        );
+        let group = std::mem::replace(&mut self.group, outer);
+        let end = self.program.len();
         for exit in group.exits {
             self.program[exit] = Instruction::Jump((end - exit) as i32);
         }

@@ -182,7 +182,8 @@ impl Matcher {
     fn add_transition(&mut self, from: usize, character: Option<char>) -> Result<usize, Invalid> {
         self.steps.spend(TRANSITION_STEPS)?;
         let (before, mut threads) = self.states[from].clone();
-        let (after, number) = (Side::of(character), self.transitions.len());
+        let after = Side::of(character);
+        let number = self.transitions.len();
         let cases = character
             .map(|character| self.folds.cases(character))
             .unwrap_or_default();

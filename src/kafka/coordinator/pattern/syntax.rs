@@ -39,7 +39,8 @@ impl<'a> Scanner<'a> {
         let last_posix_end = pattern
             .rfind(":]")
             .map_or(usize::MAX, |at| pattern.len() - at);
-        let (group_names, unicode) = (SortedSet::new(), SortedMap::new());
+        let group_names = SortedSet::new();
+        let unicode = SortedMap::new();
         Self {
             rest: pattern,
             last_posix_end,
@@ -97,7 +98,8 @@ impl<'a> Scanner<'a> {
         if !self.skip("?") {
             return Ok(true);
         }
-        let (mut on, mut previous) = (true, None);
+        let mut on = true;
+        let mut previous = None;
         loop {
             let flag = self.pop();
             match flag {

@@ -362,10 +362,8 @@ impl<S: Shard> Partition<S> {
         else {
             return;
         };
-        let (then, reads) = (
-            std::mem::take(&mut write.then),
-            std::mem::take(&mut write.reads),
-        );
+        let then = std::mem::take(&mut write.then);
+        let reads = std::mem::take(&mut write.reads);
         self.end(turn, then, reads, Err(ErrorCode::RequestTimedOut));
     }
 

@@ -361,7 +361,8 @@ fn writes_lost_by_storage_fail_and_the_others_are_committed() {
     bench.add("b", 2, "lost");
     bench.add("c", 3, "lost too");
     bench.append();
-    let (now, epoch) = (bench.now, bench.epoch);
+    let now = bench.now;
+    let epoch = bench.epoch;
     bench.runtime.cut_back(
         &mut Turn {
             now,
@@ -474,10 +475,8 @@ fn lost_leadership_fails_pending_writes_and_the_next_one_starts_from_the_log() {
         },
         PARTITION,
     );
-    let (deposed, moved) = (
-        Err(ErrorCode::NotLeaderOrFollower),
-        Err(ErrorCode::NotCoordinator),
-    );
+    let deposed = Err(ErrorCode::NotLeaderOrFollower);
+    let moved = Err(ErrorCode::NotCoordinator);
     let told = [
         ("shard", moved),
         ("appended", deposed),

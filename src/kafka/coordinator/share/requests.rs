@@ -130,11 +130,9 @@ impl Serve<ReadShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
         let Some((topic_id, asked)) = one else {
             return call.reply(ReadShareGroupStateResponse::default());
         };
-        let (key, epoch, index) = (
-            key(&request.group_id, topic_id, asked.partition),
-            asked.leader_epoch,
-            asked.partition,
-        );
+        let key = key(&request.group_id, topic_id, asked.partition);
+        let epoch = asked.leader_epoch;
+        let index = asked.partition;
         let partition = match self.partition_of(&key) {
             Ok(partition) => partition,
             Err(error) => return call.reply(request.refuse(0, error, "")),

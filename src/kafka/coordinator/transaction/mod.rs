@@ -222,7 +222,8 @@ impl Shared {
         &mut self,
         decide: impl FnOnce(Box<dyn FnOnce() -> ProducerId + '_>) -> T,
     ) -> Option<T> {
-        let (spare, used) = (self.spare, Cell::new(false));
+        let spare = self.spare;
+        let used = Cell::new(false);
         let decided = decide(Box::new(|| {
             used.set(true);
             spare.unwrap_or_default()

@@ -95,7 +95,8 @@ impl TransactionCoordinator {
         mut call: Call<'_>,
         host: Option<String>,
     ) {
-        let (token, version) = (call.token, call.version);
+        let token = call.token;
+        let version = call.version;
         let id = request
             .transactional_id
             .as_ref()
@@ -113,7 +114,8 @@ impl TransactionCoordinator {
         let expected = (request.producer_id.0 != -1)
             .then(|| producer((request.producer_id, request.producer_epoch)));
         let served = self.on_transaction(&mut call.turn, &id, |shard, turn| {
-            let (known, now) = (shard.transactions.get(&id), turn.date().as_timestamp());
+            let known = shard.transactions.get(&id);
+            let now = turn.date().as_timestamp();
             let decided = turn
                 .shared
                 .with_new_id(|new_id| Transaction::init(known, expected, timeout_ms, now, new_id))
@@ -151,7 +153,8 @@ fn refused(error: ErrorCode, version: i16) -> InitProducerIdResponse {
 
 impl Serve<EndTxnRequest, Call<'_>, ()> for TransactionCoordinator {
     fn serve(&mut self, request: EndTxnRequest, mut call: Call<'_>) {
-        let (token, version) = (call.token, call.version);
+        let token = call.token;
+        let version = call.version;
         let id = request.transactional_id.to_string();
         let from = producer((request.producer_id, request.producer_epoch));
         let refuse = move |error| {
@@ -275,7 +278,8 @@ impl TransactionCoordinator {
 impl Serve<AddOffsetsToTxnRequest, Call<'_>, ()> for TransactionCoordinator {
     /// Adds the partition of `__consumer_offsets` that has the group's offsets.
     fn serve(&mut self, request: AddOffsetsToTxnRequest, mut call: Call<'_>) {
-        let (token, version) = (call.token, call.version);
+        let token = call.token;
+        let version = call.version;
         let partition = partition_for(&request.group_id, self.shared.offsets_partitions);
         let partitions = [TopicPartition {
             topic: TopicName::from(OFFSETS_TOPIC.name),
@@ -306,7 +310,8 @@ impl TransactionCoordinator {
         mut call: Call<'_>,
         exists: &dyn Fn(&TopicPartition) -> bool,
     ) {
-        let (token, version) = (call.token, call.version);
+        let token = call.token;
+        let version = call.version;
         let transactions = match version {
             BATCHED_VERSION.. => request.transactions,
             _ => vec![

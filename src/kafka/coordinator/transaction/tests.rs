@@ -105,10 +105,8 @@ fn another_producer_id_replaces_one_whose_epochs_are_used_up() {
     };
     assert_eq!((prepared.producer_id, prepared.epoch.0), (ID, i16::MAX));
     assert_eq!(prepared.next_producer(), (NEXT_ID, ProducerEpoch(0)));
-    let (next, busy) = (
-        prepared.next_producer(),
-        Some(ErrorCode::ConcurrentTransactions),
-    );
+    let next = prepared.next_producer();
+    let busy = Some(ErrorCode::ConcurrentTransactions);
     assert_eq!(prepared.add(next, &[], NEW, 5).err(), busy);
     assert_eq!(prepared.end(next, false, NEW, 5, new_id).err(), busy);
     assert_eq!(

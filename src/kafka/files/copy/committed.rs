@@ -38,7 +38,9 @@ impl Committed {
         wanted: Range<Offset>,
         mut aborted: Aborted,
     ) -> Result<Self, BatchError> {
-        let (mut kept, mut next, mut lost) = (VecDeque::new(), wanted.start, None);
+        let mut kept = VecDeque::new();
+        let mut next = wanted.start;
+        let mut lost = None;
         for found in batches(bytes) {
             let (header, range) = match found {
                 // A broker truncates a response at its size limit.

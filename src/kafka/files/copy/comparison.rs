@@ -225,7 +225,8 @@ impl Comparison {
     /// Looks for the match of the target's next record, at `target`. `original` is the source's
     /// next offset.
     fn search(&mut self, original: Option<Offset>, target: Offset) -> Result<(), Stop> {
-        let (first, last) = (target.plus(self.shifts.0), target.plus(self.shifts.1));
+        let first = target.plus(self.shifts.0);
+        let last = target.plus(self.shifts.1);
         let oldest = self
             .candidates
             .front()

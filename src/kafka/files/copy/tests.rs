@@ -188,7 +188,8 @@ fn record(rng: &mut Rng, offset: Offset, has_twins: bool) -> Record {
         (rng.below(5) > 0).then(|| (0..rng.below(most)).map(|_| rng.below(256) as u8).collect())
     };
     let headers = ["a", "b", "a"].map(|name| (name.to_owned(), bytes(4)));
-    let (key, value) = (bytes(8), bytes(60));
+    let key = bytes(8);
+    let value = bytes(60);
     let headers = headers[..rng.below(4) as usize].to_vec();
     Record {
         offset,
@@ -221,7 +222,9 @@ fn copy(rng: &mut Rng, source: &Log) -> (Log, Position) {
         batch_bytes_max: 240 + rng.below(2000) as usize,
         codec: None,
     };
-    let (mut target, mut position, mut next) = (Log::default(), START, Offset::ZERO);
+    let mut target = Log::default();
+    let mut position = START;
+    let mut next = Offset::ZERO;
     while next < source.end {
         let chunk = packing
             .pack(&source.fetch(rng, next, source.end), position.target)
@@ -336,11 +339,10 @@ fn records_that_either_side_has_removed_are_no_difference_and_no_consumer_skips_
         let has_twins = seed % 3 == 0;
         let original = Log::random(rng, has_twins);
         let (whole, end) = copy(rng, &original);
-        let (source_compacts, target_compacts) = (rng.below(2) == 0, rng.below(2) == 0);
-        let (source, target) = (
-            original.thinned(rng, source_compacts),
-            whole.thinned(rng, target_compacts),
-        );
+        let source_compacts = rng.below(2) == 0;
+        let target_compacts = rng.below(2) == 0;
+        let source = original.thinned(rng, source_compacts);
+        let target = whole.thinned(rng, target_compacts);
         let rules = Rules {
             source_compacts,
             removable_before: i64::MAX,

@@ -73,7 +73,8 @@ impl Index {
                 Err(BatchError::CutShort) => break,
                 found => found?,
             };
-            let (from, to) = (self.next, header.next_offset().0);
+            let from = self.next;
+            let to = header.next_offset().0;
             if header.base_offset.0 >= until {
                 self.skip_to(until);
                 break;
@@ -269,7 +270,8 @@ mod tests {
     #[test]
     fn the_copy_of_a_definition_counts_only_without_its_original() {
         let key = b"\x08\0\0\0\0\0\0\0\0\0\0\0\0\x02\x01u";
-        let (user, copy) = ((&key[13..], Some(&[0][..])), (&key[..], Some(&[0; 26][..])));
+        let user = (&key[13..], Some(&[0][..]));
+        let copy = (&key[..], Some(&[0; 26][..]));
         let other = index(&[(b"foreign", None)]);
         assert_eq!(
             index(&[user, copy]).difference(&index(&[user])),
@@ -310,12 +312,12 @@ mod tests {
 
     #[test]
     fn a_marker_is_void_behind_records_that_its_migration_has_not_seen() {
-        let (key, value) = (Marker::key("a"), Marker::value(1));
-        let (marker, end) = ((&key[..], Some(&value[..])), (&key[..], None));
-        let (format, fence) = (
-            (&[9][..], Some(&[3][..])),
-            (FENCE_KEY, Some(&Marker::FENCE[..])),
-        );
+        let key = Marker::key("a");
+        let value = Marker::value(1);
+        let marker = (&key[..], Some(&value[..]));
+        let end = (&key[..], None);
+        let format = (&[9][..], Some(&[3][..]));
+        let fence = (FENCE_KEY, Some(&Marker::FENCE[..]));
         assert!(index(&[format, fence, marker, format, marker]).markers["a"]);
         assert!(!index(&[format, format, marker]).markers["a"]);
         let ended = index(&[marker, format, end]);

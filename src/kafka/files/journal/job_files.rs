@@ -48,7 +48,8 @@ impl JobsWithFiles {
     }
 
     fn apply(&mut self, mut key: Bytes, value: Option<Bytes>) -> Option<()> {
-        let (kind, id) = (key.try_get_u8().ok()?, key.try_get_u64().ok()?);
+        let kind = key.try_get_u8().ok()?;
+        let id = key.try_get_u64().ok()?;
         // Copies, so that the batch can be freed.
         let copy = |value: Bytes| Bytes::copy_from_slice(&value);
         match (kind, value) {

@@ -312,7 +312,8 @@ fn a_second_change_waits_for_the_first() {
         .into_iter()
         .filter(|node| *node != leader)
         .collect();
-    let (fourth, fifth) = (directory(&all, id(4)), directory(&all, id(5)));
+    let fourth = directory(&all, id(4));
+    let fifth = directory(&all, id(5));
     others
         .iter()
         .for_each(|node| all.set_cut(leader, *node, true));
@@ -385,7 +386,8 @@ fn a_voter_that_lost_its_storage_votes_again_only_after_the_others_have_committe
         .into_iter()
         .filter(|node| *node != leader)
         .collect();
-    let (lost, before) = (others[0], directory(&all, others[0]));
+    let lost = others[0];
+    let before = directory(&all, others[0]);
     all.crash(lost);
     all.storages.remove(&lost);
     all.isolate(others[1], true);
@@ -460,7 +462,8 @@ fn a_new_storage_with_the_longest_log_leads_once_the_majority_is_lost() {
             .into_iter()
             .filter(|node| *node != leader)
             .collect();
-        let (lost, behind) = (others[0], others[1]);
+        let lost = others[0];
+        let behind = others[1];
         all.crash(lost);
         all.storages.remove(&lost);
         if !wipes_leader {

@@ -13,7 +13,8 @@ fn a_leader_that_ends_is_followed_by_another_in_the_next_epoch() {
     for voters in [2, 3, 5] {
         let mut all = Nodes::new(voters, voters + 1);
         all.commit("a");
-        let (leader, epoch) = (all.elected(), all.quorum(id(1)).epoch());
+        let leader = all.elected();
+        let epoch = all.quorum(id(1)).epoch();
         all.crash(leader);
         if voters == 2 {
             // One of two voters is no majority.
@@ -38,7 +39,8 @@ fn a_leader_that_ends_is_followed_by_another_in_the_next_epoch() {
 fn a_voter_that_was_cut_off_deposes_nobody_when_it_is_back() {
     let mut all = Nodes::new(3, 3);
     all.commit("a");
-    let (leader, epoch) = (all.elected(), all.quorum(id(1)).epoch());
+    let leader = all.elected();
+    let epoch = all.quorum(id(1)).epoch();
     let lost = [1, 2, 3]
         .map(id)
         .into_iter()
@@ -62,7 +64,8 @@ fn a_voter_that_was_cut_off_deposes_nobody_when_it_is_back() {
 fn a_voter_that_starts_cut_off_deposes_nobody_when_it_is_back() {
     let mut all = Nodes::new(3, 3);
     all.commit("a");
-    let (leader, epoch) = (all.elected(), all.quorum(id(1)).epoch());
+    let leader = all.elected();
+    let epoch = all.quorum(id(1)).epoch();
     let lost = [1, 2, 3]
         .map(id)
         .into_iter()
@@ -85,7 +88,8 @@ fn a_voter_that_starts_cut_off_deposes_nobody_when_it_is_back() {
 fn one_voter_without_the_leader_is_refused_by_one_that_hears_it() {
     let mut all = Nodes::new(3, 3);
     all.commit("a");
-    let (leader, epoch) = (all.elected(), all.quorum(id(1)).epoch());
+    let leader = all.elected();
+    let epoch = all.quorum(id(1)).epoch();
     let lost = [1, 2, 3]
         .map(id)
         .into_iter()
@@ -107,7 +111,8 @@ fn one_voter_without_the_leader_is_refused_by_one_that_hears_it() {
 fn a_leader_without_its_followers_resigns_and_they_elect_another() {
     let mut all = Nodes::new(3, 3);
     all.commit("a");
-    let (leader, epoch) = (all.elected(), all.quorum(id(1)).epoch());
+    let leader = all.elected();
+    let epoch = all.quorum(id(1)).epoch();
     all.isolate(leader, true);
     all.until("it resigns", |all| !all.quorum(leader).is_leader());
     all.until("another leads", |all| {
@@ -132,7 +137,8 @@ fn the_successor_of_a_leader_that_resigns_is_elected_at_once() {
         all.commit("a");
         // By now the voters have announced their endpoints, and nothing more is written.
         all.run_for(Duration::from_secs(5));
-        let (leader, epoch) = (all.elected(), all.quorum(id(1)).epoch());
+        let leader = all.elected();
+        let epoch = all.quorum(id(1)).epoch();
         let resigned_at = all.now;
         all.with(leader, |quorum, turn| quorum.resign(turn));
         let next = all.elected();
@@ -210,7 +216,8 @@ fn doubts(all: &Nodes, node: BrokerId) -> bool {
 fn a_leader_that_was_away_is_sure_of_itself_when_a_majority_has_said_so_since() {
     let mut all = Nodes::new(3, 3);
     all.commit("a");
-    let (leader, epoch) = (all.elected(), all.quorum(id(1)).epoch());
+    let leader = all.elected();
+    let epoch = all.quorum(id(1)).epoch();
     // Longer than the fetch timeout, but not so long that the leader resigns.
     let late = Duration::from_millis(700);
     let doubts = |all: &Nodes| doubts(all, leader);
@@ -282,7 +289,8 @@ fn a_follower_that_was_away_does_not_go_by_a_leader_that_is_new_and_knows_little
 fn an_observer_that_was_away_does_not_go_by_a_leader_that_the_voters_have_left() {
     let mut all = Nodes::new(3, 4);
     all.commit("a");
-    let (leader, observer) = (all.elected(), id(4));
+    let leader = all.elected();
+    let observer = id(4);
     let voters: Vec<_> = [1, 2, 3]
         .map(id)
         .into_iter()
@@ -332,7 +340,8 @@ fn an_observer_that_was_away_does_not_go_by_a_leader_that_the_voters_have_left()
 fn a_node_that_was_away_hears_of_a_majority_over_links_that_lose_what_it_asks() {
     let mut all = Nodes::new(3, 4);
     all.commit("a");
-    let (leader, observer) = (all.elected(), id(4));
+    let leader = all.elected();
+    let observer = id(4);
     let voters: Vec<_> = [1, 2, 3]
         .map(id)
         .into_iter()
@@ -357,7 +366,8 @@ fn a_voter_that_lost_its_storage_does_not_make_a_node_sure_that_was_away() {
     all.commit("a");
     // By now all voters have announced their directory ids.
     all.run_for(Duration::from_secs(3));
-    let (leader, observer) = (all.elected(), id(4));
+    let leader = all.elected();
+    let observer = id(4);
     let voters: Vec<_> = [1, 2, 3]
         .map(id)
         .into_iter()

@@ -277,7 +277,8 @@ impl Nodes {
     /// Sends a request to a node. The response will be in `answers`.
     pub fn ask(&mut self, id: BrokerId, request: impl Into<Request>) -> ReplyToken {
         self.sequence += 1;
-        let (token, request) = (ReplyToken(self.sequence), request.into());
+        let token = ReplyToken(self.sequence);
+        let request = request.into();
         self.with(id, |quorum, turn| serve(quorum, turn, token, request));
         token
     }
@@ -409,11 +410,9 @@ impl Nodes {
         }
         let life = node.life;
         let deadline = node.quorum.next_deadline();
-        let (requests, replies, ios) = (
-            std::mem::take(&mut node.fx.requests),
-            std::mem::take(&mut node.fx.replies),
-            std::mem::take(&mut node.fx.ios),
-        );
+        let requests = std::mem::take(&mut node.fx.requests);
+        let replies = std::mem::take(&mut node.fx.replies);
+        let ios = std::mem::take(&mut node.fx.ios);
         node.fx.events.clear();
         for (io, _, op) in ios {
             self.push(
@@ -427,7 +426,8 @@ impl Nodes {
             );
         }
         for request in requests {
-            let (to, request_id) = (request.to, request.id);
+            let to = request.to;
+            let request_id = request.id;
             self.outstanding.insert((id, request_id));
             let late = Happening::Response {
                 to: id,

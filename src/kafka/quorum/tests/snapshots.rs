@@ -226,7 +226,8 @@ fn a_piece_that_is_not_there_is_refused() {
             other => panic!("{other:?}"),
         }
     };
-    let (end, size) = (snapshot.id.end, snapshot.bytes.len() as i64);
+    let end = snapshot.id.end;
+    let size = snapshot.bytes.len() as i64;
     let piece = ask(end, 50, epoch.0);
     assert_eq!(
         (piece.error_code, piece.size, piece.position),

@@ -245,7 +245,8 @@ impl Fetcher {
             settings.wait_max
         };
         let body = wire_request(settings, wait_max, request);
-        let (lane, timeout) = (Lane::ReplicaFetch, settings.timeout);
+        let lane = Lane::ReplicaFetch;
+        let timeout = settings.timeout;
         let id = turn
             .fx
             .request(Asker::Followers, self.leader, lane, body.into(), timeout);
@@ -473,7 +474,8 @@ mod tests {
 
     /// A fetcher with an open session for partition 0 and no request in flight.
     fn opened() -> (Fetcher, Effects) {
-        let (mut fetcher, mut fx) = (Fetcher::new(BrokerId(1)), Effects::default());
+        let mut fetcher = Fetcher::new(BrokerId(1));
+        let mut fx = Effects::default();
         fetcher.add(log(0));
         let first = send(&mut fetcher, 0, at_zero, &mut fx).unwrap();
         assert_eq!(said(&fx), (0, 0, vec![0], vec![]), "it does not wait");
@@ -515,10 +517,8 @@ mod tests {
         let settling = |id: LogId| at(0).filter(|_| id != log(0));
         let second = send(&mut fetcher, 0, settling, &mut fx).unwrap();
         assert_eq!(said(&fx), (2, 500, vec![1], vec![0]));
-        let (first, second) = (
-            fetcher.finished(first).unwrap(),
-            fetcher.finished(second).unwrap(),
-        );
+        let first = fetcher.finished(first).unwrap();
+        let second = fetcher.finished(second).unwrap();
         assert_eq!(fetcher.position(&first, log(0)), at(0));
         assert_eq!(fetcher.position(&second, log(0)), None);
         fetcher.look_at(log(0));

@@ -282,7 +282,8 @@ impl Partition {
                 Err(_) => return Outcome::Failed,
                 Ok(info) => {
                     if let Some(base) = info.rolled {
-                        let (topic, partition) = (self.tp.topic.clone(), self.tp.partition);
+                        let topic = self.tp.topic.clone();
+                        let partition = self.tp.partition;
                         turn.fx.event(ClusterEvent::SegmentRolled {
                             topic,
                             partition,
@@ -343,7 +344,8 @@ impl Partition {
         }
         let to = self.log.truncate_to(to);
         self.log_cut();
-        let (topic, partition) = (self.tp.topic.clone(), self.tp.partition);
+        let topic = self.tp.topic.clone();
+        let partition = self.tp.partition;
         fx.event(ClusterEvent::Truncated {
             topic,
             partition,
@@ -362,7 +364,8 @@ impl Partition {
             return Outcome::Failed;
         }
         self.start_at(leader_start);
-        let (topic, partition) = (self.tp.topic.clone(), self.tp.partition);
+        let topic = self.tp.topic.clone();
+        let partition = self.tp.partition;
         fx.event(ClusterEvent::Truncated {
             topic,
             partition,

@@ -276,10 +276,8 @@ impl Check {
             .first_offset
             .unwrap_or_default()
             .max(partition.log.log_start_offset());
-        let (epoch, kept) = (
-            partition.log.epoch_at(at.plus(-1)),
-            partition.damage.kept.clone(),
-        );
+        let epoch = partition.log.epoch_at(at.plus(-1));
+        let kept = partition.damage.kept.clone();
         Check {
             at,
             epoch,
@@ -387,7 +385,8 @@ fn truncate(partition: &mut Partition, turn: &mut Turn<'_>) {
         .log
         .truncate_to(at.max(partition.log.log_start_offset()));
     partition.log_cut();
-    let (topic, partition) = (partition.tp.topic.clone(), partition.tp.partition);
+    let topic = partition.tp.topic.clone();
+    let partition = partition.tp.partition;
     turn.fx.event(ClusterEvent::Truncated {
         topic,
         partition,

@@ -104,10 +104,8 @@ impl Checkpoint {
                     .min(partition.log.durable_end_offset()),
             );
         }
-        let (key, value) = (
-            HIGH_WATERMARK_CHECKPOINT_KEY.to_owned(),
-            encode(&self.written),
-        );
+        let key = HIGH_WATERMARK_CHECKPOINT_KEY.to_owned();
+        let value = encode(&self.written);
         replicas.ios.submit(
             turn,
             IoFor::Checkpoint,

@@ -24,7 +24,8 @@ use crate::state::spec::PartitionSpec;
 /// Reports a partition that starts empty, because the lost storage had its only replica.
 pub(crate) fn storage_was_lost(spec: &PartitionSpec, turn: &mut Turn<'_>) {
     if spec.replicas.len() == 1 {
-        let (TopicPartition { topic, partition }, end) = (spec.tp.clone(), Offset::ZERO);
+        let TopicPartition { topic, partition } = spec.tp.clone();
+        let end = Offset::ZERO;
         let why = coded!(
             "onlyReplicaLost",
             "its lost storage had the only replica, so the partition starts empty"

@@ -31,10 +31,8 @@ pub(crate) fn maybe_expand_by_any(replicas: &mut Replicas, now: Instant, log: Lo
     let Some(leader) = partition.leading() else {
         return;
     };
-    let (end, lag_max) = (
-        partition.log.log_end_offset(),
-        replicas.config.replica_lag_time_max(),
-    );
+    let end = partition.log.log_end_offset();
+    let lag_max = replicas.config.replica_lag_time_max();
     let ready: Vec<BrokerId> = leader
         .followers()
         .filter(|(_, follower)| {
@@ -83,11 +81,13 @@ pub(crate) fn check(replicas: &mut Replicas, now: Instant, due: Instant) {
 }
 
 fn propose(replicas: &mut Replicas, log: LogId, isr: Vec<BrokerId>) {
-    let (node_id, own_epoch) = (replicas.node_id, replicas.broker_epoch);
+    let node_id = replicas.node_id;
+    let own_epoch = replicas.broker_epoch;
     let Some(partition) = replicas.partitions.get_mut(&log) else {
         return;
     };
-    let (leader_epoch, partition_epoch) = (partition.leader_epoch, partition.partition_epoch);
+    let leader_epoch = partition.leader_epoch;
+    let partition_epoch = partition.partition_epoch;
     let Some(leader) = partition.leading_mut() else {
         return;
     };
@@ -140,8 +140,8 @@ fn decided(
     let Some(partition) = replicas.partitions.get_mut(&log) else {
         return;
     };
-    let (own_leader_epoch, own_partition_epoch) =
-        (partition.leader_epoch, partition.partition_epoch);
+    let own_leader_epoch = partition.leader_epoch;
+    let own_partition_epoch = partition.partition_epoch;
     if (own_leader_epoch, own_partition_epoch) != (proposal.leader_epoch, proposal.partition_epoch)
     {
         return;

@@ -76,7 +76,8 @@ pub(crate) fn watch(replicas: &mut Replicas, now: Instant) {
         && let Some(partition) = replicas.named(&TopicPartition::new(JOURNAL_TOPIC, 0))
         && lacks_space(replicas, partition)
     {
-        let (log, bytes_max) = (partition.id, partition.log.size_bytes() + GROWTH_BYTES);
+        let log = partition.id;
+        let bytes_max = partition.log.size_bytes() + GROWTH_BYTES;
         replicas.reclaim.shortage = Some(Shortage {
             log,
             bytes_max,
@@ -116,8 +117,10 @@ pub(crate) fn check(replicas: &mut Replicas, turn: &mut Turn<'_>) {
             .next(turn.now, partition)
             .filter(|_| replicas.config.log_cleaner_enable())
     {
-        let (high_watermark, log) = (partition.high_watermark, &mut partition.log);
-        let (first_dirty, bytes) = (log.first_dirty(), log.size_bytes());
+        let high_watermark = partition.high_watermark;
+        let log = &mut partition.log;
+        let first_dirty = log.first_dirty();
+        let bytes = log.size_bytes();
         log.begin_reclaiming(
             turn.date(),
             high_watermark,

@@ -99,7 +99,8 @@ impl Deletions {
                     .with_low_watermark(-1);
                 answer.partitions.push(match deleted {
                     Ok((log, start)) => {
-                        let (topic, partition) = (response.topics.len(), answer.partitions.len());
+                        let topic = response.topics.len();
+                        let partition = answer.partitions.len();
                         pending.push(PendingDeletion {
                             topic,
                             partition,

@@ -127,7 +127,8 @@ impl StoredLogs {
             ..
         } in found.reports
         {
-            let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
+            let topic = spec.tp.topic.clone();
+            let partition = spec.tp.partition;
             let event = |reason| ClusterEvent::LogRecovered {
                 topic,
                 partition,
@@ -150,7 +151,8 @@ impl StoredLogs {
             .chain(found.log.holes())
             .chain([&missing_end]);
         for hole in missing.filter(|offsets| !offsets.is_empty()) {
-            let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
+            let topic = spec.tp.topic.clone();
+            let partition = spec.tp.partition;
             turn.fx.event(ClusterEvent::LogDamaged {
                 topic,
                 partition,
@@ -223,7 +225,8 @@ impl StoredLogs {
         if end < end_before {
             partition.log_cut();
             if partition.leading().is_some() && is_internal(&partition.tp.topic) {
-                let (tp, epoch) = (partition.tp.clone(), partition.leader_epoch);
+                let tp = partition.tp.clone();
+                let epoch = partition.leader_epoch;
                 replicas
                     .role_changes
                     .push(RoleChange::CutBack { tp, epoch, end });

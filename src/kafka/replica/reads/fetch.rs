@@ -149,7 +149,8 @@ impl Fetches {
         request: FetchRequest,
         from_client: bool,
     ) -> Result<DelayedFetch, ErrorCode> {
-        let (now, version) = (call.turn.now, call.version);
+        let now = call.turn.now;
+        let version = call.version;
         let by_state = version >= REPLICA_STATE_VERSION;
         let replica = if by_state {
             request.replica_state.replica_id
@@ -259,7 +260,10 @@ impl Fetches {
         }
         let mut data = Vec::with_capacity(fetch.entries.len());
         let mut waiting = Vec::new();
-        let (mut bytes, mut urgent, mut left, mut min_one) = (0, false, fetch.bytes_max, true);
+        let mut bytes = 0;
+        let mut urgent = false;
+        let mut left = fetch.bytes_max;
+        let mut min_one = true;
         for (at, entry) in fetch.entries.iter().enumerate() {
             let read = entry.read(replicas, fetch.reader(), left, min_one);
             let taken = read
@@ -292,8 +296,9 @@ impl Fetches {
     }
 
     fn park(&mut self, now: Instant, mut fetch: DelayedFetch, data: &[PartitionData]) {
-        let (session, follower, mut deadline) =
-            (fetch.session, fetch.requester.follower, fetch.deadline);
+        let session = fetch.session;
+        let follower = fetch.requester.follower;
+        let mut deadline = fetch.deadline;
         if !fetch.is_in_session() {
             for (at, entry) in fetch.entries.iter().enumerate() {
                 fetch.by_log.extend(entry.log.map(|log| (log, at)));
@@ -456,7 +461,8 @@ impl Fetches {
             sort_short(&mut order, |one, other| log(one) < log(other));
         }
         for at in order {
-            let (entry, mut data) = (&fetch.entries[at], std::mem::take(&mut data[at]));
+            let entry = &fetch.entries[at];
+            let mut data = std::mem::take(&mut data[at]);
             if let SessionUse::Continues { id, round } = fetch.session
                 && !self.sessions.says(id, round, entry, &data)
             {
@@ -554,8 +560,9 @@ impl DelayedFetch {
             {
                 continue;
             }
-            let (broker_epoch, offset, log_start) =
-                (self.requester.broker_epoch, entry.offset, entry.log_start);
+            let broker_epoch = self.requester.broker_epoch;
+            let offset = entry.offset;
+            let log_start = entry.log_start;
             partition.follower_fetched(
                 now,
                 FollowerFetch {

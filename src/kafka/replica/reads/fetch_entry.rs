@@ -299,7 +299,8 @@ impl FetchEntry {
                 .with_end_offset(end.0);
             return EntryRead::urgent(data);
         }
-        let (from, up_to) = (self.offset_in(partition, reader), reader.limit(partition));
+        let from = self.offset_in(partition, reader);
+        let up_to = reader.limit(partition);
         let bytes_max = self.bytes_max.min(left);
         let read = match !follower && self.has_unknown_epoch(partition) {
             true => ReadOutcome::OutOfRange,
@@ -326,7 +327,8 @@ impl FetchEntry {
                 }
             }
             ReadOutcome::NeedsIo(op) => {
-                let (truncations, edition) = (partition.log.truncations(), partition.log.edition());
+                let truncations = partition.log.truncations();
+                let edition = partition.log.edition();
                 let leader_epoch = partition.leader_epoch;
                 let read = StorageRead {
                     reader,

@@ -75,7 +75,8 @@ enum Found {
 }
 
 fn named_twice(request: &ListOffsetsRequest) -> SortedSet<(messages::TopicName, i32)> {
-    let (mut once, mut twice) = (SortedSet::new(), SortedSet::new());
+    let mut once = SortedSet::new();
+    let mut twice = SortedSet::new();
     for topic in &request.topics {
         for partition in &topic.partitions {
             let named = (topic.name.clone(), partition.partition_index);
@@ -119,7 +120,8 @@ impl Lookups {
         call: &mut Call<'_>,
         request: ListOffsetsRequest,
     ) {
-        let (token, version) = (call.token, call.version);
+        let token = call.token;
+        let version = call.version;
         let number = self.number();
         let mut delayed = DelayedListOffsets {
             token,

@@ -128,10 +128,8 @@ impl ReadAhead {
         let edition = partition.log.edition();
         let id = self.next_id;
         self.next_id += 1;
-        let (reading, size) = (
-            more.is_some(),
-            kept + more.as_ref().map_or(0, |_| bytes_max),
-        );
+        let reading = more.is_some();
+        let size = kept + more.as_ref().map_or(0, |_| bytes_max);
         self.add(Stream {
             id,
             log,

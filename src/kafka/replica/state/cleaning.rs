@@ -99,7 +99,8 @@ impl Cleaning {
                 .is_none_or(|told| progress.permille >= told + TOLD_EACH)
             {
                 cleaning.told = Some(progress.permille);
-                let (permille, to) = (progress.permille, progress.to);
+                let permille = progress.permille;
+                let to = progress.to;
                 fx.event(ClusterEvent::LogCompacting {
                     topic,
                     partition,

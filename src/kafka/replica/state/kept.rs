@@ -45,11 +45,9 @@ impl KeptBatches {
             .filter(|(runs, sum)| crc32c(runs).to_be_bytes() == **sum)?;
         let mut kept = KeptBatches::default();
         while !runs.is_empty() {
-            let (at, epoch, size) = (
-                runs.try_get_i64().ok()?,
-                runs.try_get_i32().ok()?,
-                runs.try_get_u32().ok()?,
-            );
+            let at = runs.try_get_i64().ok()?;
+            let epoch = runs.try_get_i32().ok()?;
+            let size = runs.try_get_u32().ok()?;
             kept.insert(
                 Offset(at),
                 epoch_of(epoch),

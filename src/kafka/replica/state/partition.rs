@@ -221,7 +221,8 @@ impl Partition {
     /// The news for the coordinator when this broker stops leading a partition of an internal
     /// topic.
     pub(crate) fn resignation(&self) -> Option<RoleChange> {
-        let (tp, epoch) = (self.tp.clone(), self.leader_epoch);
+        let tp = self.tp.clone();
+        let epoch = self.leader_epoch;
         is_internal(&self.tp.topic).then_some(RoleChange::Resigned { tp, epoch })
     }
 
@@ -481,7 +482,8 @@ impl Partition {
 
     /// Notes a follower's fetch if its offset is within the log.
     pub(crate) fn follower_fetched(&mut self, now: Instant, fetch: FollowerFetch) {
-        let (start, end) = (self.log.log_start_offset(), self.log.log_end_offset());
+        let start = self.log.log_start_offset();
+        let end = self.log.log_end_offset();
         if let Role::Leader(leader) = &mut self.role
             && fetch.offset >= start
             && fetch.offset <= end

@@ -301,7 +301,8 @@ impl Replicas {
             );
             self.to_check.insert(log);
         }
-        let (directory, lag_max) = (&self.directory, self.config.replica_lag_time_max());
+        let directory = &self.directory;
+        let lag_max = self.config.replica_lag_time_max();
         let eligible = |id, epoch| directory.is_eligible(id, epoch);
         let before = partition.high_watermark;
         let moved = partition.advance_high_watermark(turn.now, lag_max, eligible);

@@ -111,7 +111,8 @@ fn a_fetch_does_not_wait_for_more_than_it_would_take() {
 #[test]
 fn limits_below_one_batch_still_give_one_batch() {
     let mut cluster = Cluster::new(1);
-    let (a, b) = (cluster.create("a", &[1], 1), cluster.create("b", &[1], 1));
+    let a = cluster.create("a", &[1], 1);
+    let b = cluster.create("b", &[1], 1);
     for tp in [&a, &b] {
         cluster.produce_and_wait(1, tp, 1, &["x"]);
         cluster.produce_and_wait(1, tp, 1, &["y"]);
@@ -315,7 +316,8 @@ fn a_sequential_reader_waits_for_storage_once_and_gets_every_record_once() {
         cluster.produce_and_wait(1, &tp, 1, &[value]);
     }
     displace_cache(&mut cluster);
-    let (mut found, mut waited) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut waited = 0;
     while found.len() < wanted.len() {
         let fetch = cluster.consume(1, &tp, found.len() as i64, 0);
         if cluster.fetched(fetch).is_none() {
@@ -341,7 +343,8 @@ fn a_reader_faster_than_storage_gets_every_record_once() {
     for value in &wanted {
         cluster.produce_and_wait(1, &tp, 1, &[value]);
     }
-    let (mut found, mut at_once) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut at_once = 0;
     while found.len() < wanted.len() {
         let fetch = cluster.consume(1, &tp, found.len() as i64, 0);
         at_once += usize::from(cluster.fetched(fetch).is_some());

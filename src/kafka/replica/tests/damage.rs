@@ -57,7 +57,9 @@ fn replace(
     chunk: &Chunk,
     with: Vec<Chunk>,
 ) {
-    let (log, from, to) = (log_of(tp), chunk.base, chunk.base.plus(1));
+    let log = log_of(tp);
+    let from = chunk.base;
+    let to = chunk.base.plus(1);
     let op = IoOp::Rewrite {
         log,
         from,

@@ -314,7 +314,10 @@ impl Cluster {
         self.events
             .extend(events.into_iter().map(|event| (id, event)));
         for request in requests {
-            let (from, to, lane, id) = (id, request.to, request.lane, request.id);
+            let from = id;
+            let to = request.to;
+            let lane = request.lane;
+            let id = request.id;
             if !self.nodes.contains_key(&to) && to != BrokerId(0) {
                 let result = Err(PeerError::Disconnected);
                 self.push(
@@ -751,7 +754,8 @@ impl Cluster {
 
     /// Sends a client's request. `reply` returns the response.
     pub fn send(&mut self, to: i32, version: i16, body: impl Into<Request>) -> ReplyToken {
-        let (body, is_client) = (body.into(), !self.sends_as_broker);
+        let body = body.into();
+        let is_client = !self.sends_as_broker;
         self.tokens += 1;
         let token = ReplyToken(CLIENT_TOKENS + self.tokens);
         self.call(BrokerId(to), token, version, |manager, call| match body {

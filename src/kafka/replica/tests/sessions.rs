@@ -61,7 +61,8 @@ fn fetch(cluster: &mut Cluster, request: FetchRequest) -> (i16, i32, Vec<(String
 /// beginning.
 fn opened() -> (Cluster, TopicPartition, TopicPartition, i32) {
     let mut cluster = Cluster::new(1);
-    let (a, b) = (cluster.create("a", &[1], 1), cluster.create("b", &[1], 1));
+    let a = cluster.create("a", &[1], 1);
+    let b = cluster.create("b", &[1], 1);
     let (error, session, told) = fetch(&mut cluster, request((0, 0), &[(&a, 0), (&b, 0)], 0));
     assert_eq!(told, [("a".to_owned(), vec![]), ("b".to_owned(), vec![])]);
     assert!(error == 0 && session > 0);
@@ -340,10 +341,8 @@ fn with_many_partitions_the_high_watermark_waits_longer_for_new_records_but_not_
 #[test]
 fn a_partition_with_slow_storage_delays_no_other() {
     let mut cluster = Cluster::new(2);
-    let (slow, other) = (
-        cluster.create("slow", &[1, 2], 1),
-        cluster.create("other", &[1, 2], 1),
-    );
+    let slow = cluster.create("slow", &[1, 2], 1);
+    let other = cluster.create("other", &[1, 2], 1);
     cluster.run_for(20);
     // The follower got the first topic's record, and its storage holds the write back. Later writes
     // are not held back.

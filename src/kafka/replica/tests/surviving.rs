@@ -29,7 +29,8 @@ impl Run {
         cluster.jitter = Some(Rng::new(rng.next_u64()));
         let tp = cluster.create("t", &[1, 2, 3], 2);
         cluster.run_for(50);
-        let (produces, fetches) = (Vec::new(), Vec::new());
+        let produces = Vec::new();
+        let fetches = Vec::new();
         Run {
             cluster,
             rng,
@@ -53,7 +54,8 @@ impl Run {
     }
 
     fn one_thing(&mut self, step: usize) {
-        let (a, b) = (1 + self.rng.below(3) as i32, 1 + self.rng.below(3) as i32);
+        let a = 1 + self.rng.below(3) as i32;
+        let b = 1 + self.rng.below(3) as i32;
         let up = self.cluster.nodes.contains_key(&BrokerId(a));
         match self.rng.below(24) {
             0 => self.cluster.set_cut(a, b, true),

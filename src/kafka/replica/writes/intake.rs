@@ -103,10 +103,8 @@ impl Intake {
             if *budget == 0 {
                 return false;
             }
-            let (meter, bytes) = (
-                Meter::start(),
-                received.as_ref().map_or(0, |(_, records)| records.len()),
-            );
+            let meter = Meter::start();
+            let bytes = received.as_ref().map_or(0, |(_, records)| records.len());
             let batch = received
                 .map_err(Refusal::from)
                 .and_then(|(log, records)| self.check_one(replicas, turn, log, records));
@@ -202,7 +200,8 @@ fn with_create_time(partition: Option<&Partition>, records: Bytes) -> Bytes {
 /// The batch to store, if it differs from the received one: with the topic's codec, and with the
 /// correct maximum timestamp (which Kafka, too, corrects silently).
 fn as_stored(config: &TopicConfig, checked: &CheckedRecords) -> Result<Option<Bytes>, BatchError> {
-    let (batch, header) = (checked.batch(), &checked.header);
+    let batch = checked.batch();
+    let header = &checked.header;
     let recompressed = match config.compression {
         // A batch that is too large before recompression is left to the log, which refuses it:
         // Kafka checks the size before and after.

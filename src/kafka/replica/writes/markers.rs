@@ -133,7 +133,9 @@ pub(crate) fn abort_stale(
         .producers()
         .producer(id)
         .filter(|known| known.epoch < epoch)?;
-    let (log, first, producer) = (partition.id, known.txn_start?, (id, known.epoch));
+    let log = partition.id;
+    let first = known.txn_start?;
+    let producer = (id, known.epoch);
     let coordinator_epoch = known
         .last_marker
         .map_or(0, |marker| marker.coordinator_epoch);

@@ -234,7 +234,8 @@ pub(crate) fn append(
         .append_as_leader(turn.date(), records, acks_all)
         .map_err(refusal)?;
     if let Some(base) = info.rolled {
-        let (topic, partition) = (partition.tp.topic.clone(), partition.tp.partition);
+        let topic = partition.tp.topic.clone();
+        let partition = partition.tp.partition;
         turn.fx.event(ClusterEvent::SegmentRolled {
             topic,
             partition,
@@ -243,7 +244,8 @@ pub(crate) fn append(
     }
     replicas.ios.submit_log(turn, partition);
     replicas.touched.insert(log);
-    let (epoch, log_start) = (partition.leader_epoch, partition.log.log_start_offset());
+    let epoch = partition.leader_epoch;
+    let log_start = partition.log.log_start_offset();
     Ok(Appended {
         log,
         epoch,

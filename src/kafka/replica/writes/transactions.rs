@@ -38,7 +38,8 @@ pub(crate) fn unverified(
     producer: (ProducerId, ProducerEpoch),
 ) -> Option<Unverified> {
     let leads = partition.leading().is_some() && !has_open(partition, producer.0, producer.1);
-    let (tp, end) = (partition.tp.clone(), partition.log.log_end_offset());
+    let tp = partition.tp.clone();
+    let end = partition.log.log_end_offset();
     leads.then_some(Unverified {
         tp,
         end,

@@ -278,7 +278,8 @@ impl Login {
         match state {
             State::Challenge(started) => {
                 let challenged = started.challenged(&response.auth_bytes).map_err(refused)?;
-                let (salt, iterations) = (challenged.salt.clone(), challenged.iterations);
+                let salt = challenged.salt.clone();
+                let iterations = challenged.iterations;
                 self.event = Some(Event::SaltPassword { salt, iterations });
                 self.state = State::Salting(challenged);
                 return Ok(());

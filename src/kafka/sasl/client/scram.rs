@@ -82,7 +82,9 @@ fn attributes(message: &str) -> Option<(&str, Vec<u8>, u64)> {
             .strip_prefix(name)
             .filter(|value| !value.is_empty())
     };
-    let (nonces, salt, count) = (value("r=")?, from_base64(value("s=")?)?, value("i=")?);
+    let nonces = value("r=")?;
+    let salt = from_base64(value("s=")?)?;
+    let count = value("i=")?;
     count
         .bytes()
         .all(|byte| byte.is_ascii_digit())
@@ -92,7 +94,8 @@ fn attributes(message: &str) -> Option<(&str, Vec<u8>, u64)> {
 impl Challenged {
     /// Also returns the client's last message.
     pub fn prove(self, salted_password: &Secret) -> (Proven, String) {
-        let (mechanism, signed) = (self.mechanism, self.auth_message.as_bytes());
+        let mechanism = self.mechanism;
+        let signed = self.auth_message.as_bytes();
         let proof = to_base64(&mechanism.client_proof(salted_password, signed));
         let signature = mechanism.server_signature(&mechanism.keys(salted_password), signed);
         (

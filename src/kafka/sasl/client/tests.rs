@@ -11,7 +11,8 @@ const SALT: &[u8] = b"pepper";
 const SCRAM: ScramMechanism = ScramMechanism::Sha512;
 
 fn plain(authorization_id: &str, username: &str, password: &str) -> Credentials {
-    let (authorization_id, username) = (authorization_id.into(), username.into());
+    let authorization_id = authorization_id.into();
+    let username = username.into();
     Credentials::Plain {
         authorization_id,
         username,
@@ -152,10 +153,8 @@ impl Connection {
         self.receive(&accepted(challenge.clone(), 0));
         let last = self.token();
         let (without_proof, proof) = last.split_once(",p=").unwrap();
-        let (keys, signed) = (
-            SCRAM.keys(&salted()),
-            format!("{},{challenge},{without_proof}", &first[3..]),
-        );
+        let keys = SCRAM.keys(&salted());
+        let signed = format!("{},{challenge},{without_proof}", &first[3..]);
         assert!(SCRAM.verify_proof(
             &keys,
             signed.as_bytes(),
@@ -211,10 +210,8 @@ fn plain_sends_the_tokens_of_rfc_4616() {
 fn requests_wait_for_the_login_and_then_everything_passes() {
     for piece in [1, 7, 1000] {
         let mut connection = Connection::new(scram(), piece);
-        let (requests, responses) = (
-            [frame(1, b"one"), frame(2, b"two")].concat(),
-            frame(1, b"answer"),
-        );
+        let requests = [frame(1, b"one"), frame(2, b"two")].concat();
+        let responses = frame(1, b"answer");
         connection.send(&requests[..13]);
         connection.log_in(0);
         connection.send(&requests[13..]);
@@ -232,7 +229,9 @@ fn a_limited_session_is_renewed_between_two_requests_while_responses_pass() {
     for piece in [1, 7, 1000] {
         let mut connection = Connection::new(scram(), piece);
         let first_nonce = connection.log_in(10_000);
-        let (early, late, answer) = (frame(1, &[1; 50]), frame(2, &[2; 50]), frame(1, &[3; 50]));
+        let early = frame(1, &[1; 50]);
+        let late = frame(2, &[2; 50]);
+        let answer = frame(1, &[3; 50]);
         connection.now = Instant(7999);
         connection.send(&early[..20]);
         connection.now = Instant(8000);

@@ -145,7 +145,8 @@ impl Challenge {
         if !echoed.ends_with(&self.nonce) {
             return None;
         }
-        let (mechanism, user) = (self.mechanism, self.user.clone());
+        let mechanism = self.mechanism;
+        let user = self.user.clone();
         let Some(keys) = self.stored_keys.as_ref().or(users.keys(&user, mechanism)) else {
             return users
                 .has_scram(&user, mechanism)

@@ -271,7 +271,8 @@ impl SharePartition {
     /// Changes the records from `first` to `last`.
     fn change(&mut self, first: i64, last: i64, mut change: impl FnMut(&mut Record)) {
         self.is_told = false;
-        let (from, to) = (self.split(first), self.split(last + 1));
+        let from = self.split(first);
+        let to = self.split(last + 1);
         self.runs
             .iter_mut()
             .take(to)
@@ -309,7 +310,8 @@ impl SharePartition {
     /// If a member wants this many records and the log has them: the offset after the last one that
     /// it can get, and how many these are.
     pub(super) fn reach(&self, records: i64, config: &ShareGroupConfig) -> (i64, i64) {
-        let (mut until, mut left) = (self.start, records);
+        let mut until = self.start;
+        let mut left = records;
         for run in self.runs.iter().filter(|run| run.record.is_free()) {
             let taken = left.min(run.last - run.first + 1);
             if taken > 0 {

@@ -60,7 +60,9 @@ impl Extent {
     /// `indexed` comes from `to_chunk`, through an entry with a checksum.
     pub fn of(indexed: &Chunk) -> Extent {
         let mut bytes = &indexed.bytes[..];
-        let (file, start, end) = (FileId(bytes.get_u32()), bytes.get_u32(), bytes.get_u32());
+        let file = FileId(bytes.get_u32());
+        let start = bytes.get_u32();
+        let end = bytes.get_u32();
         Extent {
             first: indexed.base,
             last: Offset(bytes.get_i64()),
@@ -87,8 +89,10 @@ impl Extent {
     pub fn read(self, files: &mut dyn Files) -> Result<Vec<Placed>, IoError> {
         let mut bytes = vec![0; (self.end - self.start) as usize];
         files.read(self.file, self.start.into(), &mut bytes)?;
-        let (mut rest, mut found) = (Bytes::from(bytes), Vec::new());
-        let (mut start, mut least) = (self.start, self.first);
+        let mut rest = Bytes::from(bytes);
+        let mut found = Vec::new();
+        let mut start = self.start;
+        let mut least = self.first;
         while !rest.is_empty() {
             let head = head_of(&rest).filter(|(base, _)| (least..=self.last).contains(base));
             let (base, size) = head.unwrap_or_else(|| self.guess_head(&rest, least));
@@ -131,8 +135,10 @@ impl Extent {
 
     /// The part that has these chunks of it, if there are any.
     pub fn part(self, chunks: &[Placed]) -> Option<Extent> {
-        let (first, last) = (chunks.first()?, chunks.last()?);
-        let (start, end) = (first.start, last.end);
+        let first = chunks.first()?;
+        let last = chunks.last()?;
+        let start = first.start;
+        let end = last.end;
         Some(Extent {
             first: first.chunk.base,
             last: last.chunk.base,
@@ -153,7 +159,8 @@ pub fn put_head(to: &mut Vec<u8>, chunk: &Chunk) {
 
 /// The first bytes of a log's data file.
 pub fn label(log: LogId) -> Vec<u8> {
-    let (mut label, mut body) = (Vec::new(), log.topic_id.0.as_bytes().to_vec());
+    let mut label = Vec::new();
+    let mut body = log.topic_id.0.as_bytes().to_vec();
     body.put_i32(log.partition.0);
     body.put_u32(crc32c(&body));
     put_head(
@@ -190,9 +197,7 @@ pub fn is_torn(bytes: &[u8]) -> bool {
 
 fn read_head(bytes: &[u8]) -> Option<(Offset, usize)> {
     let mut head = bytes.get(..HEAD_BYTES as usize)?;
-    let (base, size) = (
-        Offset(head.get_i64()),
-        head.get_u32().checked_add(HEAD_BYTES)? as usize,
-    );
+    let base = Offset(head.get_i64());
+    let size = head.get_u32().checked_add(HEAD_BYTES)? as usize;
     (head.get_u32() == crc32c(&bytes[..12])).then_some((base, size))
 }

@@ -57,9 +57,12 @@ impl Index {
         files: &mut dyn Files,
         size: u64,
     ) -> Result<(Index, SortedMap<FileId, u32>), IoError> {
-        let (mut index, mut bytes) = (Index::default(), vec![0; size as usize]);
+        let mut index = Index::default();
+        let mut bytes = vec![0; size as usize];
         files.read(FileId::INDEX, 0, &mut bytes)?;
-        let (mut at, mut listed, mut has_start) = (0, SortedMap::new(), false);
+        let mut at = 0;
+        let mut listed = SortedMap::new();
+        let mut has_start = false;
         let no_changes = [&[CHANGES], &entry::encode(&[])[..]].concat();
         while let Some(body) = body_of(&bytes[at..]) {
             index.apply(body, &mut |extent| {
@@ -131,10 +134,8 @@ impl Index {
         if body.get_u8() == SMALL_VALUE {
             let key_bytes = body.get_u32() as usize;
             let (key, value) = body.split_at(key_bytes);
-            let (key, value) = (
-                String::from_utf8_lossy(key).into_owned(),
-                Bytes::copy_from_slice(value),
-            );
+            let key = String::from_utf8_lossy(key).into_owned();
+            let value = Bytes::copy_from_slice(value);
             self.contents.execute(IoOp::WriteMeta {
                 key,
                 value,
@@ -208,7 +209,8 @@ fn put_entry(to: &mut Vec<u8>, parts: &[&[u8]]) {
 /// The body of the entry with which `bytes` begin, if it is whole.
 fn body_of(bytes: &[u8]) -> Option<&[u8]> {
     let (mut head, rest) = bytes.split_at_checked(HEAD_BYTES)?;
-    let (size, sum) = (head.get_u32() as usize, head.get_u32());
+    let size = head.get_u32() as usize;
+    let sum = head.get_u32();
     let is_head = size > 0 && head.get_u32() == crc32c(&bytes[..8]);
     rest.get(..size)
         .filter(|body| is_head && crc32c(body) == sum)

@@ -100,7 +100,9 @@ impl Folder {
 
     /// Executes operations in order. Those that flush share the wait for the disk.
     pub fn execute(&mut self, ops: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
-        let (mut results, mut flushed, mut logs) = (Vec::new(), Vec::new(), SortedSet::new());
+        let mut results = Vec::new();
+        let mut flushed = Vec::new();
+        let mut logs = SortedSet::new();
         for (io, op) in ops {
             let result = match &op {
                 IoOp::Read {
@@ -147,7 +149,9 @@ impl Folder {
     }
 
     fn read(&mut self, log: LogId, from: Offset, bytes_max: usize) -> Result<Vec<Chunk>, IoError> {
-        let (mut found, mut size, mut at) = (Vec::new(), 0, from);
+        let mut found = Vec::new();
+        let mut size = 0;
+        let mut at = from;
         loop {
             // The extent that has `at`, and the next.
             let near = self.index.contents.read(log, at, 0);
@@ -226,13 +230,15 @@ impl Folder {
             }
             return self.index.commit_small_value(&mut *self.files, key, value);
         }
-        let (mut changes, mut additions) = (Vec::new(), Vec::new());
+        let mut changes = Vec::new();
+        let mut additions = Vec::new();
         Change::each_of(op.clone(), &mut |change| changes.push(change));
         // Only the last change of an operation has chunks.
         let Some(change) = changes.last_mut() else {
             return Ok(());
         };
-        let (log, replaces) = (change.log, change.deletes());
+        let log = change.log;
+        let replaces = change.deletes();
         let end_before = self.last_extent(log).map(|last| (last.file, last.end));
         self.place(change, &mut additions)?;
         // A truncated file is still written, so that the next start finds a hole and not a torn
@@ -297,7 +303,8 @@ impl Folder {
     /// Turns a change of chunks into one of extents, and into the bytes that have to be written
     /// before it.
     fn place(&mut self, change: &mut Change, additions: &mut Vec<Addition>) -> Result<(), IoError> {
-        let (log, chunks) = (change.log, std::mem::take(&mut change.chunks));
+        let log = change.log;
+        let chunks = std::mem::take(&mut change.chunks);
         let mut gone = change.chunks_gone.clone();
         if let (Some(first), Some(last)) = (chunks.first(), chunks.last()) {
             // A chunk replaces one with its base.

@@ -199,7 +199,8 @@ impl Folder {
     ) -> Result<(), IoError> {
         let listed_end = |file| listed.get(&file).copied().unwrap_or(0);
         for extent in self.index.contents.chunks(log).iter().map(Extent::of) {
-            let (file, size) = (extent.file, self.size_of(extent.file));
+            let file = extent.file;
+            let size = self.size_of(extent.file);
             let is_closed = size < listed_end(file);
             self.data.insert(
                 file,
@@ -246,7 +247,8 @@ impl Folder {
             .rev()
             .find_map(|placed| intact_batches(&placed.chunk, true).pop());
         let from = last.map_or(extent.first, |(header, _)| header.next_offset());
-        let (contents, later) = (&self.index.contents, extent.last.plus(1));
+        let contents = &self.index.contents;
+        let later = extent.last.plus(1);
         let next = contents
             .within(log, &(later..ALL.end))
             .first()
@@ -268,11 +270,10 @@ impl Folder {
     fn check_unlisted(&mut self, file: FileId, start: u32) -> Result<(), IoError> {
         let mut label = [0; LABEL_BYTES as usize];
         self.files.read(file, 0, &mut label)?;
-        let (labelled, owner) = (
-            extent::labelled(&label),
-            self.data.get(&file).map(|data| data.log),
-        );
-        let (log, is_deleted) = (owner.or(labelled), start > 0 && owner.is_none());
+        let labelled = extent::labelled(&label);
+        let owner = self.data.get(&file).map(|data| data.log);
+        let log = owner.or(labelled);
+        let is_deleted = start > 0 && owner.is_none();
         let start = if labelled.is_some() {
             start.max(LABEL_BYTES)
         } else {

@@ -19,7 +19,8 @@ pub fn found(files: &mut dyn Files, size: u64) -> Space {
 
 /// Sets the whole reserve aside, if one more part and `wanted_bytes` are free beside it.
 pub fn restored(files: &mut dyn Files, space: Space, wanted_bytes: u64) -> Space {
-    let (from, to) = (size_in(space), (PARTS as u64 + 1) * PART_BYTES);
+    let from = size_in(space);
+    let to = (PARTS as u64 + 1) * PART_BYTES;
     // Asked first, because a write that fails takes for a moment what other brokers have released
     // for themselves.
     let fits = files.free_bytes() >= to - from + wanted_bytes && fill(files, from, to).is_ok();
@@ -52,7 +53,8 @@ fn size_in(space: Space) -> u64 {
 
 /// With noise, which a file system can't compress.
 fn fill(files: &mut dyn Files, from: u64, to: u64) -> Result<(), IoError> {
-    let (mut rng, mut noise) = (Rng::new(from), vec![0; (to - from) as usize]);
+    let mut rng = Rng::new(from);
+    let mut noise = vec![0; (to - from) as usize];
     for word in noise.as_chunks_mut().0 {
         *word = rng.next_u64().to_le_bytes();
     }

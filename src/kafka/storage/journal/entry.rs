@@ -32,7 +32,8 @@ const ITEM_BYTES: usize = 12;
 /// Splits changes into entries of at most `bytes_max` bytes. A larger change has an entry to
 /// itself.
 pub fn split(changes: Vec<Change>, bytes_max: usize) -> Vec<Vec<Change>> {
-    let (mut entries, mut room) = (Vec::<Vec<Change>>::new(), 0);
+    let mut entries = Vec::<Vec<Change>>::new();
+    let mut room = 0;
     for change in changes {
         let items = change
             .chunks
@@ -53,7 +54,9 @@ pub fn split(changes: Vec<Change>, bytes_max: usize) -> Vec<Vec<Change>> {
 }
 
 pub fn encode<'a>(changes: &'a [Change]) -> Bytes {
-    let (mut entry, mut contents, mut size) = (vec![0; HEAD_BYTES], Vec::new(), 0);
+    let mut entry = vec![0; HEAD_BYTES];
+    let mut contents = Vec::new();
+    let mut size = 0;
     for change in changes {
         entry.put_slice(change.log.topic_id.0.as_bytes());
         entry.put_i32(change.log.partition.0);
@@ -108,7 +111,8 @@ pub fn is_intact(mut entry: &[u8]) -> bool {
 }
 
 fn list_of(mut entry: &[u8]) -> Option<Cow<'_, [u8]>> {
-    let (size, sum) = (entry.try_get_u32().ok()?, entry.try_get_u32().ok()?);
+    let size = entry.try_get_u32().ok()?;
+    let sum = entry.try_get_u32().ok()?;
     let mut lists = with_flips(size).filter_map(|size| entry.get(..size as usize));
     let intact = lists.find(|list| crc32c(list) == sum);
     intact
@@ -132,10 +136,8 @@ fn changes_of(list: &mut &[u8], mut contents: Bytes) -> Option<Vec<Change>> {
         }
         for are_rows in [false, true] {
             for _ in 0..list.try_get_u32().ok()? {
-                let (base, size) = (
-                    Offset(list.try_get_i64().ok()?),
-                    list.try_get_u32().ok()? as usize,
-                );
+                let base = Offset(list.try_get_i64().ok()?);
+                let size = list.try_get_u32().ok()? as usize;
                 let bytes = contents.split_to(size.min(contents.len()));
                 if are_rows {
                     change.rows.push(SegmentRow { base, bytes });

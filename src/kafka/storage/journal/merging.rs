@@ -57,7 +57,8 @@ impl Journal {
         let (Some(first), Some(last)) = (rows.first(), rows.last()) else {
             return Ok(());
         };
-        let (from, to) = (first.base, last.base.plus(1));
+        let from = first.base;
+        let to = last.base.plus(1);
         if rows.len() >= ROWS_MIN {
             let chunks = vec![bundle(&unbundle(&rows))];
             let changes = vec![Change {

@@ -70,7 +70,10 @@ pub struct Limits {
 
 impl Default for Limits {
     fn default() -> Self {
-        let (small_bytes, bytes_each, bytes, row_bytes) = (8 << 10, 32 << 10, 8 << 20, 1 << 20);
+        let small_bytes = 8 << 10;
+        let bytes_each = 32 << 10;
+        let bytes = 8 << 20;
+        let row_bytes = 1 << 20;
         Limits {
             appends: 4,
             small_bytes,
@@ -264,7 +267,9 @@ impl Journal {
     pub async fn step(&self, db: &impl Database) -> Result<bool, IoError> {
         self.replay(db).await?;
         let mut round = self.state.borrow_mut().round();
-        let (mut commit, mut entry, mut size) = (Commit::default(), Vec::new(), 0);
+        let mut commit = Commit::default();
+        let mut entry = Vec::new();
+        let mut size = 0;
         while entry.len() < self.limits.step_logs
             && size < self.limits.row_bytes
             && let Some(log) = round.logs.pop()
@@ -403,9 +408,12 @@ impl State {
 
     /// What of these operations goes to the logs in the database, and what into an entry.
     fn plan(&self, limits: &Limits, ops: &[&IoOp]) -> (Commit, Vec<Change>) {
-        let (mut commit, mut entry) = (Commit::default(), Vec::new());
+        let mut commit = Commit::default();
+        let mut entry = Vec::new();
         // Logs with other operations than small appends, and logs that are moved first.
-        let (mut bulky, mut moved, mut small) = (SortedSet::new(), SortedSet::new(), 0);
+        let mut bulky = SortedSet::new();
+        let mut moved = SortedSet::new();
+        let mut small = 0;
         for op in ops {
             commit.flush |= op.flushes();
             match (op, op.log()) {
@@ -436,8 +444,8 @@ impl State {
                     return commit.changes.push(change);
                 }
                 if change.deletes() {
-                    let (chunks_gone, rows_gone) =
-                        (change.chunks_gone.clone(), change.rows_gone.clone());
+                    let chunks_gone = change.chunks_gone.clone();
+                    let rows_gone = change.rows_gone.clone();
                     commit
                         .changes
                         .push(Change::deletion(log, chunks_gone, rows_gone));
@@ -461,7 +469,8 @@ impl State {
 
     /// The current round, or else a new one. After a step that fails, the next one begins anew.
     fn round(&mut self) -> Round {
-        let (entries, until) = (self.sizes.len(), self.next);
+        let entries = self.sizes.len();
+        let until = self.next;
         self.round.take().unwrap_or_else(|| Round {
             logs: self.unmoved.log_ids(),
             entries,

@@ -107,7 +107,8 @@ fn each_handshake_ends_as_with_rabbitmq() {
 #[test]
 fn heartbeats_keep_a_connection_and_silence_ends_it() {
     let mut rig = Rig::new();
-    let (client, without) = (rig.open(8192, 2), rig.open(8192, 0));
+    let client = rig.open(8192, 2);
+    let without = rig.open(8192, 0);
     for _ in 0..20 {
         rig.pass(1000);
         assert_eq!(rig.talk(client, &raw(8, 0, &[])), ["heartbeat"]);

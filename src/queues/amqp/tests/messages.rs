@@ -56,7 +56,8 @@ fn replies_keep_their_order_behind_a_commit() {
 #[test]
 fn nowait_has_no_reply_and_the_empty_name_is_the_last_declared_queue() {
     let mut rig = Rig::with_queue();
-    let (exchange, arguments) = (text("amq.direct"), Table::default());
+    let exchange = text("amq.direct");
+    let arguments = Table::default();
     let bind = Method::QueueBind {
         queue: text(""),
         exchange,
@@ -120,7 +121,9 @@ fn the_confirm_of_an_unroutable_message_precedes_the_next_return() {
 proptest! {
     #[test]
     fn each_publish_is_answered_once_whatever_the_order(steps in vec((0..3usize, 0..8u8, 0..5u8), 1..40)) {
-        let (mut confirms, mut outbox, mut bytes) = (Confirms::default(), Outbox::new(), Vec::new());
+        let mut confirms = Confirms::default();
+        let mut outbox = Outbox::new();
+        let mut bytes = Vec::new();
         steps.iter().for_each(|_| confirms.expect());
         let (mut waiting, mut refused): (Vec<u64>, _) = ((1..=steps.len() as u64).collect(), BTreeSet::new());
         let mut unanswered: BTreeSet<u64> = waiting.iter().copied().collect();
@@ -337,7 +340,8 @@ fn the_largest_body_passes_between_any_frame_sizes_with_its_properties() {
     bytes.chunks(65_536).for_each(|chunk| rig.send(0, chunk));
     let reader = rig.open(8193, 0);
     rig.send(reader, &on(1, consume("q", "c", true)));
-    let (mut splitter, mut received) = (Splitter::default(), (None, Vec::new()));
+    let mut splitter = Splitter::default();
+    let mut received = (None, Vec::new());
     splitter.push(rig.connections[reader].take_bytes().into());
     while let Some(frame) = splitter.next_frame(8193 - frame::OVERHEAD).unwrap() {
         match frame.kind {
@@ -358,8 +362,11 @@ fn the_largest_body_passes_between_any_frame_sizes_with_its_properties() {
 fn a_topic_that_was_just_made_is_found() {
     let mut rig = Rig::with_queue();
     rig.is_committing = false;
-    let (durable, exclusive, auto_delete, nowait, arguments) =
-        (false, false, false, false, Table::default());
+    let durable = false;
+    let exclusive = false;
+    let auto_delete = false;
+    let nowait = false;
+    let arguments = Table::default();
     let check = Method::QueueDeclare {
         queue: text("new"),
         passive: true,
@@ -387,8 +394,13 @@ fn what_rabbitmq_4_3_does_not_allow_warns_once() {
         global,
     };
     let transient = |name| {
-        let (passive, durable, exclusive, auto_delete, nowait) = (false, false, false, true, false);
-        let (queue, arguments) = (text(name), Table::default());
+        let passive = false;
+        let durable = false;
+        let exclusive = false;
+        let auto_delete = true;
+        let nowait = false;
+        let queue = text(name);
+        let arguments = Table::default();
         Method::QueueDeclare {
             queue,
             passive,

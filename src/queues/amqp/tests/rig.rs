@@ -372,8 +372,11 @@ pub fn close_channel() -> Method {
 
 /// A durable queue; an exclusive one if it has no name.
 pub fn declare(name: &str, arguments: Table) -> Method {
-    let (queue, exclusive) = (text(name), name.is_empty());
-    let (passive, auto_delete, nowait) = (false, false, false);
+    let queue = text(name);
+    let exclusive = name.is_empty();
+    let passive = false;
+    let auto_delete = false;
+    let nowait = false;
     Method::QueueDeclare {
         queue,
         passive,
@@ -386,7 +389,10 @@ pub fn declare(name: &str, arguments: Table) -> Method {
 }
 
 pub fn consume(queue: &str, tag: &str, no_ack: bool) -> Method {
-    let (no_local, exclusive, nowait, arguments) = (false, false, false, Table::default());
+    let no_local = false;
+    let exclusive = false;
+    let nowait = false;
+    let arguments = Table::default();
     Method::BasicConsume {
         queue: text(queue),
         consumer_tag: text(tag),

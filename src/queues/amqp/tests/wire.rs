@@ -9,7 +9,11 @@ use crate::method::{Method, MethodError};
 
 #[test]
 fn a_method_has_the_bytes_of_the_specification() {
-    let (passive, durable, exclusive, auto_delete, nowait) = (false, true, false, true, false);
+    let passive = false;
+    let durable = true;
+    let exclusive = false;
+    let auto_delete = true;
+    let nowait = false;
     let arguments = Table::default();
     let method = Method::QueueDeclare {
         queue: text("q"),
@@ -54,7 +58,8 @@ proptest! {
     #[test]
     fn chunks_of_any_size_give_the_same_frames(payloads in vec(vec(any::<u8>(), 0..40), 0..12), sizes in vec(0..30usize, 1..9)) {
         let mut stream = Bytes::from(payloads.iter().flat_map(|payload| raw(3, 7, payload)).collect::<Vec<_>>());
-        let (mut splitter, mut frames) = (Splitter::default(), Vec::new());
+        let mut splitter = Splitter::default();
+        let mut frames = Vec::new();
         let mut sizes = sizes.into_iter().chain([1]).cycle();
         while !stream.is_empty() {
             splitter.push(stream.split_to(sizes.next().unwrap().min(stream.len())));

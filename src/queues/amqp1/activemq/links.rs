@@ -278,7 +278,8 @@ fn read_filters(
                 .then_some((entry, &filter.1))
         })
     };
-    let (selector, no_local) = (find(SELECTOR), find(NO_LOCAL));
+    let selector = find(SELECTOR);
+    let no_local = find(NO_LOCAL);
     if let Some((_, text)) = selector {
         let text = text
             .as_str()

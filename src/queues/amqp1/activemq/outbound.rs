@@ -27,7 +27,8 @@ const ADDED: [&str; 3] = [
 const SCHEDULED: &[u8] = b"AMQ_SCHEDULED_";
 
 pub fn encode(dispatch: &Dispatch, stored: &Message, date: Instant) -> Bytes {
-    let (message, date) = (&dispatch.message, date.as_timestamp());
+    let message = &dispatch.message;
+    let date = date.as_timestamp();
     let mut to = Vec::with_capacity(message.body.len() + 256);
     match stored::restore(stored) {
         Some(sections) => {
@@ -146,7 +147,8 @@ fn write_original(message: &JmsMessage, sections: Sections, date: i64, to: &mut 
 fn find_application_properties(bare: &Bytes) -> Option<Range<usize>> {
     let mut reader = Reader::new(bare);
     loop {
-        let (start, section) = (reader.position(), reader.descriptor().ok()?.as_code());
+        let start = reader.position();
+        let section = reader.descriptor().ok()?.as_code();
         reader.skip().ok()?;
         if section == Some(code::APPLICATION_PROPERTIES) {
             return Some(start..reader.position());

@@ -70,7 +70,8 @@ impl ActiveMq {
         else {
             return;
         };
-        let (number, transaction) = (consumer.number, state.transaction.as_deref());
+        let number = consumer.number;
+        let transaction = state.transaction.as_deref();
         let verdict = match state
             .outcome
             .unwrap_or_else(|| consumer.default_outcome.clone())
@@ -175,10 +176,8 @@ fn coordinate(
             Ok(Value::composite(code::DECLARED, vec![Value::Binary(name)]))
         }
         Some(discharge) if discharge.code == code::DISCHARGE => {
-            let (name, fails) = (
-                discharge.binary(discharge::TXN_ID).map_err(malformed)?,
-                discharge.flag(discharge::FAIL).map_err(malformed)?,
-            );
+            let name = discharge.binary(discharge::TXN_ID).map_err(malformed)?;
+            let fails = discharge.flag(discharge::FAIL).map_err(malformed)?;
             let at = open.iter().position(|it| it == name);
             open.swap_remove(
                 at.ok_or_else(|| Error::new("This link has no transaction with that id"))?,

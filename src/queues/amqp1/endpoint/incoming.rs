@@ -130,10 +130,8 @@ impl Endpoint {
         let Some(link) = self.links.get_mut(&id) else {
             return Ok(());
         };
-        let (has_more, is_aborted) = (
-            fields.flag(transfer::MORE)?,
-            fields.flag(transfer::ABORTED)?,
-        );
+        let has_more = fields.flag(transfer::MORE)?;
+        let is_aborted = fields.flag(transfer::ABORTED)?;
         if fields.flag(transfer::RESUME)? {
             return Err(no_recovery());
         }
@@ -170,10 +168,8 @@ impl Endpoint {
         message.transaction = State::of(fields.take(transfer::STATE))?
             .transaction
             .or(message.transaction);
-        let (size, most) = (
-            message.bytes.len() + payload.len(),
-            self.offer.message_bytes_max,
-        );
+        let size = message.bytes.len() + payload.len();
+        let most = self.offer.message_bytes_max;
         if size > most {
             let text = format!("message size exceeds the maximum of {most} bytes");
             return Err(Condition::MESSAGE_SIZE_EXCEEDED.because(text));

@@ -101,10 +101,8 @@ impl Endpoint {
                 Condition::ILLEGAL_STATE.because(format!("channel {channel} has a session"))
             );
         }
-        let (next_incoming, window) = (
-            begin.required(begin::NEXT_OUTGOING_ID)?,
-            begin.required(begin::INCOMING_WINDOW)?,
-        );
+        let next_incoming = begin.required(begin::NEXT_OUTGOING_ID)?;
+        let window = begin.required(begin::INCOMING_WINDOW)?;
         // Ids that a client names are counted back from the next one, which must not pass zero.
         let session = Session {
             channel,
@@ -211,10 +209,8 @@ impl Endpoint {
     }
 
     pub(super) fn read_detach(&mut self, channel: u16, fields: &Fields) -> Result<(), Error> {
-        let (id, is_closed) = (
-            self.link_of(channel, fields.required(detach::HANDLE)?)?,
-            fields.flag(detach::CLOSED)?,
-        );
+        let id = self.link_of(channel, fields.required(detach::HANDLE)?)?;
+        let is_closed = fields.flag(detach::CLOSED)?;
         if let Some(link) = self
             .links
             .get_mut(&id)

@@ -63,7 +63,8 @@ impl Endpoint {
         if !link.is_outgoing || !link.is_live() || link.credit == 0 {
             return false;
         }
-        let (size, most) = (payload.len() as u64, link.message_bytes_max);
+        let size = payload.len() as u64;
+        let most = link.message_bytes_max;
         if most > 0 && size > most {
             let text = format!("message size ({size} bytes) > maximum message size ({most} bytes)");
             self.fail(id, &Condition::MESSAGE_SIZE_EXCEEDED.because(text), socket);
@@ -73,7 +74,8 @@ impl Endpoint {
         link.credit -= 1;
         link.owes_flow |= link.drains && link.credit == 0;
         link.waiting += 1;
-        let (channel, had_room) = (link.channel, session.has_room());
+        let channel = link.channel;
+        let had_room = session.has_room();
         session.waiting.push_back(Outgoing {
             link: id,
             token,
@@ -91,7 +93,8 @@ impl Endpoint {
         socket: &mut Socket,
     ) -> Result<(), Error> {
         let session = self.session(channel)?;
-        let (had_room, wants_echo) = (session.has_room(), flow.flag(flow::ECHO)?);
+        let had_room = session.has_room();
+        let wants_echo = flow.flag(flow::ECHO)?;
         session.window = left_of(
             flow.required(flow::INCOMING_WINDOW)?,
             flow.number(flow::NEXT_INCOMING_ID)?.unwrap_or(0),
@@ -224,15 +227,11 @@ impl Endpoint {
         mut fields: Fields,
         socket: &mut Socket,
     ) -> Result<(), Error> {
-        let (first, is_settled) = (
-            fields.required(disposition::FIRST)?,
-            fields.flag(disposition::SETTLED)?,
-        );
+        let first = fields.required(disposition::FIRST)?;
+        let is_settled = fields.flag(disposition::SETTLED)?;
         let last = fields.number(disposition::LAST)?.unwrap_or(first);
-        let (is_receiver, state) = (
-            fields.flag(disposition::ROLE)?,
-            State::of(fields.get(disposition::STATE).clone())?,
-        );
+        let is_receiver = fields.flag(disposition::ROLE)?;
+        let state = State::of(fields.get(disposition::STATE).clone())?;
         let next = self.session(channel)?.next_delivery;
         if last.wrapping_sub(first) > i32::MAX as u32 {
             return Err(

@@ -111,7 +111,8 @@ impl Rig {
     }
 
     fn answers(&mut self) -> Vec<(Performative, Bytes)> {
-        let (mut output, mut answers) = (Bytes::from(self.socket.take_output(NOW)), Vec::new());
+        let mut output = Bytes::from(self.socket.take_output(NOW));
+        let mut answers = Vec::new();
         while let Some(length) = frame::measure(&output).unwrap() {
             assert!(length <= 512);
             let bytes = output.split_to(length);

@@ -113,7 +113,8 @@ impl Connection {
         if self.is_closed() {
             return;
         }
-        let (is_delivery, before) = (matches!(output, Output::Delivery(..)), self.unsent_bytes());
+        let is_delivery = matches!(output, Output::Delivery(..));
+        let before = self.unsent_bytes();
         let context = &mut Context {
             now,
             endpoint: &mut self.endpoint,
@@ -262,8 +263,10 @@ impl Connection {
                 Request::Open(open) => self.open(open, queues),
                 Request::Close => self.is_closing = true,
                 request => {
-                    let (now, steps) = (self.flow.now, queues.filter_steps());
-                    let (endpoint, socket) = (&mut self.endpoint, &mut self.socket);
+                    let now = self.flow.now;
+                    let steps = queues.filter_steps();
+                    let endpoint = &mut self.endpoint;
+                    let socket = &mut self.socket;
                     self.links.request(
                         request,
                         &mut Context {
@@ -295,7 +298,8 @@ impl Connection {
             .as_deref()
             .and_then(|name| name.strip_prefix("vhost:"));
         self.links.vhost = vhost.unwrap_or("/").into();
-        let (id, mut client) = (self.links.connection, std::mem::take(&mut self.client));
+        let id = self.links.connection;
+        let mut client = std::mem::take(&mut self.client);
         (client.vhost, client.properties) =
             (self.links.vhost.clone(), convert::table(&open.properties));
         client

@@ -21,7 +21,8 @@ pub fn begin(
         no_ack: attach.is_presettled,
         ..ConsumerSpec::default()
     };
-    let (mut matcher, asked) = (None, source.filters().clone());
+    let mut matcher = None;
+    let asked = source.filters().clone();
     // RabbitMQ echoes the filters of streams for other queues too, although it ignores them.
     let filters = filters::read(source.filters());
     source.set_filters(filters.in_effect);

@@ -235,15 +235,13 @@ impl Links {
     }
 
     fn message(&mut self, link: LinkId, id: Option<u32>, payload: Bytes, context: &mut Context) {
-        let (
-            session,
-            Context {
-                endpoint,
-                socket,
-                queues,
-                ..
-            },
-        ) = (self.session(link), &mut *context);
+        let session = self.session(link);
+        let Context {
+            endpoint,
+            socket,
+            queues,
+            ..
+        } = &mut *context;
         let (state, refusal) = match self
             .all
             .get_mut(&link)
@@ -287,15 +285,13 @@ impl Links {
     }
 
     fn credit(&mut self, id: LinkId, context: &mut Context) {
-        let (
-            session,
-            Context {
-                endpoint,
-                socket,
-                queues,
-                ..
-            },
-        ) = (self.session(id), context);
+        let session = self.session(id);
+        let Context {
+            endpoint,
+            socket,
+            queues,
+            ..
+        } = context;
         match self
             .all
             .get_mut(&id)
@@ -392,7 +388,8 @@ impl Links {
         let Some(wait) = link.waits.pop_front() else {
             return;
         };
-        let (is_ending, is_last) = (link.is_ending, link.waits.is_empty());
+        let is_ending = link.is_ending;
+        let is_last = link.waits.is_empty();
         let is_management = matches!(link.role, Role::Requests(_));
         self.forget(&wait);
         match wait {
@@ -445,7 +442,8 @@ impl Links {
     }
 
     fn end(&mut self, id: LinkId, error: Option<Error>, context: &mut Context) {
-        let (session, queues) = (self.session(id), &mut *context.queues);
+        let session = self.session(id);
+        let queues = &mut *context.queues;
         let Some(link) = self.all.get_mut(&id).filter(|link| !link.is_ending) else {
             return;
         };

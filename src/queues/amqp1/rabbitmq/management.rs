@@ -42,7 +42,9 @@ pub fn needed_queue(payload: &Bytes) -> Option<Name> {
 
 /// The properties and the body, in any order: RabbitMQ's Python client writes a null body first.
 fn read(payload: &Bytes) -> Result<(Fields, Value), crate::error::Error> {
-    let (mut reader, mut properties, mut body) = (Reader::new(payload), None, Value::Null);
+    let mut reader = Reader::new(payload);
+    let mut properties = None;
+    let mut body = Value::Null;
     while reader.position() < payload.len() {
         match (reader.descriptor()?.as_code(), reader.value()?) {
             (Some(code::PROPERTIES), list) => {

@@ -241,7 +241,8 @@ impl Rig {
 
     /// A line for each frame of the server.
     fn read(&mut self) -> Vec<String> {
-        let (mut bytes, mut lines) = (Bytes::from(self.connection.take_bytes()), Vec::new());
+        let mut bytes = Bytes::from(self.connection.take_bytes());
+        let mut lines = Vec::new();
         let condition = |error: &Value| match Fields::of(error.clone()).unwrap() {
             Some(error) => format!(" {}", error.get(0).as_str().unwrap()),
             None => String::new(),

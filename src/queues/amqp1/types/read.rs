@@ -63,7 +63,8 @@ impl<'a> Reader<'a> {
     /// its size begin.
     pub fn skip(&mut self) -> Result<(u8, usize), Error> {
         let first = self.byte()?;
-        let (mut format, mut left) = (first, 1_usize);
+        let mut format = first;
+        let mut left = 1_usize;
         loop {
             // A descriptor adds one value to pass.
             let length = if format == 0 { 0 } else { self.length(format)? };

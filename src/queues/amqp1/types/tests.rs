@@ -132,7 +132,8 @@ proptest! {
     #[test]
     fn what_the_peer_writes_is_read_whole_and_refused_if_it_is_cut(value in value(), cut: prop::sample::Index) {
         let bytes = Bytes::from(serde_amqp::to_vec(&peer(&value)).unwrap());
-        let (mut reader, mut skipper) = (Reader::new(&bytes), Reader::new(&bytes));
+        let mut reader = Reader::new(&bytes);
+        let mut skipper = Reader::new(&bytes);
         prop_assert_eq!(reader.value(), Ok(value));
         skipper.skip().unwrap();
         prop_assert_eq!([reader.position(), skipper.position()], [bytes.len(); 2]);

@@ -66,10 +66,8 @@ impl Queues {
                 self.store.write_death(id, entry, Some(reason));
             }
         }
-        let (mut earlier, mut window) = (
-            std::mem::take(&mut queue.dead.window).into_iter(),
-            Vec::new(),
-        );
+        let mut earlier = std::mem::take(&mut queue.dead.window).into_iter();
+        let mut window = Vec::new();
         while window.len() < WINDOW
             && let Some(mut letter) = earlier
                 .next()
@@ -164,7 +162,8 @@ impl Queues {
         else {
             return;
         };
-        let (mut dead, resource) = (std::mem::take(&mut queue.dead), queue.resource());
+        let mut dead = std::mem::take(&mut queue.dead);
+        let resource = queue.resource();
         let count = dead.count();
         let text = format_args!(
             "{resource} no longer has at-least-once dead-lettering. Its held dead letters ({count}) are dropped unless a target takes them now."
@@ -320,7 +319,8 @@ impl Queues {
     /// The targets that lack the letter and can take it now, and whether there are others that
     /// can't.
     fn open_targets(&mut self, id: QueueId, letter: &Letter) -> (Vec<QueueId>, bool) {
-        let (mut open, mut has_others) = (Vec::new(), false);
+        let mut open = Vec::new();
+        let mut has_others = false;
         for target in letter
             .targets
             .iter()
@@ -356,7 +356,8 @@ impl Queues {
         else {
             return;
         };
-        let (cause, reason) = (letter.entry.message, letter.reason);
+        let cause = letter.entry.message;
+        let reason = letter.reason;
         if letter.taken_by.is_empty() {
             self.trace.dead_lettered(queue, cause, reason);
         } else {

@@ -150,14 +150,12 @@ impl Queues {
     }
 
     pub(super) fn audit_policy(&mut self, vhost: &str, name: &str, policy: &Policy) {
-        let (owner, apply_to) = (
-            Resource {
-                what: "policy",
-                name,
-                vhost,
-            },
-            &policy.apply_to,
-        );
+        let owner = Resource {
+            what: "policy",
+            name,
+            vhost,
+        };
+        let apply_to = &policy.apply_to;
         for (key, value) in named(&policy.definition) {
             let place = if key == "alternate-exchange" {
                 Place::Exchange
@@ -207,8 +205,9 @@ impl Queues {
         let Some(vhost) = self.vhosts.get(&queue.vhost) else {
             return;
         };
-        let (settings, arguments, resource) =
-            (&queue.settings, &queue.spec.arguments, queue.resource());
+        let settings = &queue.settings;
+        let arguments = &queue.spec.arguments;
+        let resource = queue.resource();
         let chosen = queue
             .policy
             .as_ref()
@@ -233,7 +232,8 @@ impl Queues {
                     .ignored(Place::Queue, as_given(name, arguments), &resource);
             }
         }
-        let (target, kind) = (settings.kind.target(), settings.kind.as_str());
+        let target = settings.kind.target();
+        let kind = settings.kind.as_str();
         if let Some(name) = &queue.policy
             && chosen.is_some_and(|policy| {
                 policy.has_old_rules && policy.differed_for(target, arguments)

@@ -201,10 +201,8 @@ impl Queues {
         if !spec.no_ack {
             return refuse("reply consumer cannot acknowledge");
         }
-        let (id, name) = (
-            QueueId(self.next_id()),
-            self.generate_name(&format!("{REPLY_TO}.")),
-        );
+        let id = QueueId(self.next_id());
+        let name = self.generate_name(&format!("{REPLY_TO}."));
         if let Some(state) = self.sessions.get_mut(&session) {
             state.reply_queue = Some(name.clone());
         }

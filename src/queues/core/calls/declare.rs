@@ -54,7 +54,8 @@ impl Queues {
         queue.used_at = self.now;
         self.churn.counts[Stat::QueueDeclared] += 1;
         let queue = &self.queues[&id];
-        let (name, consumers) = (queue.name.clone(), queue.consumers.len() as u32);
+        let name = queue.name.clone();
+        let consumers = queue.consumers.len() as u32;
         let declared = Declared {
             name,
             ready: self.ready_count(queue),
@@ -93,7 +94,8 @@ impl Queues {
                 "cannot delete {resource}. queue.delete operations with {flag} flag set are not supported by quorum queues"
             ));
         }
-        let (id, ready) = (queue.id, queue.ready.len());
+        let id = queue.id;
+        let ready = queue.ready.len();
         if if_empty && ready > 0 {
             return refuse(format!("{resource} not empty"));
         }
@@ -113,7 +115,8 @@ impl Queues {
                 queue.resource()
             ));
         }
-        let (id, ready) = (queue.id, queue.ready.len());
+        let id = queue.id;
+        let ready = queue.ready.len();
         self.change(session, |queues| {
             if let Some(mut queue) = queues.queues.remove(&id) {
                 let entries = queue.ready.drain();
@@ -168,7 +171,8 @@ impl Queues {
                 return Err(locked(queue));
             }
             QueueSettings::check_equivalent(resource, &queue.spec, &spec)?;
-            let (id, current) = (queue.id, queue.spec.arguments.clone());
+            let id = queue.id;
+            let current = queue.spec.arguments.clone();
             self.audit_redeclaration(resource, current, &spec.arguments);
             return Ok(id);
         }

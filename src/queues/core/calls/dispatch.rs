@@ -61,7 +61,8 @@ impl Queues {
     }
 
     fn serve(&mut self, id: QueueId) {
-        let (now, skew) = (self.now, self.skew);
+        let now = self.now;
+        let skew = self.skew;
         let Some(mut queue) = self.queues.get_mut(&id) else {
             return;
         };
@@ -107,7 +108,8 @@ impl Queues {
         let deadline = queue.deadline(skew);
         self.agenda
             .advance_timer(Timer::Queue(id), &mut queue.timer, deadline);
-        let (has_leaving, has_source) = (!queue.leaving.is_empty(), queue.source.is_some());
+        let has_leaving = !queue.leaving.is_empty();
+        let has_source = queue.source.is_some();
         let is_awaited = !queue.awaited_by.is_empty();
         if queue.dead.is_enabled {
             self.forward_dead_letters(id);
@@ -429,8 +431,8 @@ impl Queues {
             (Some(reason), None) => return self.discard(id, &entry, DropReason::Died(reason)),
             (Some(reason), Some(exchange)) => {
                 self.trace.dead_lettered(queue, entry.message, reason);
-                let (key, has_died_before) =
-                    (queue.settings.dead_letter_key.clone(), entry.has_died);
+                let key = queue.settings.dead_letter_key.clone();
+                let has_died_before = entry.has_died;
                 let death = Death {
                     queue: &queue.name,
                     reason,
@@ -455,7 +457,8 @@ impl Queues {
         self.agenda.routed_on += route
             .as_ref()
             .map_or(0, |route| route.queues.len().saturating_sub(1));
-        let (cause, is_dead_letter) = (Some(entry.message), reason.is_some());
+        let cause = Some(entry.message);
+        let is_dead_letter = reason.is_some();
         let origin = Origin {
             cause,
             has_died: is_dead_letter || entry.has_died,
@@ -509,7 +512,8 @@ impl Queues {
         body_bytes: usize,
         route: &[QueueId],
     ) -> bool {
-        let (mut visited, mut new) = (0, 0);
+        let mut visited = 0;
+        let mut new = 0;
         for queue in route
             .iter()
             .filter_map(|id| self.queues.get(id))

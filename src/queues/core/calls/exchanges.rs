@@ -154,7 +154,8 @@ impl Queues {
             self.store.define(key.clone(), record::binding(rank));
             self.await_definition(session, &key);
         }
-        let (source, destination) = (Name::from(source), binding.destination.clone());
+        let source = Name::from(source);
+        let destination = binding.destination.clone();
         if self.insert_binding(&client.vhost, source.clone(), binding, rank) && has_history {
             self.change(session, |queues| {
                 queues.replay_history(&client.vhost, &source, &destination)
@@ -209,10 +210,8 @@ impl Queues {
             check_not_default(name)?;
         }
         check_length("the routing key", &binding.key)?;
-        let (key, arguments) = (
-            Bytes::copy_from_slice(&binding.key),
-            detach(&binding.arguments)?.sorted(),
-        );
+        let key = Bytes::copy_from_slice(&binding.key);
+        let arguments = detach(&binding.arguments)?.sorted();
         Ok(Binding {
             destination,
             key,
@@ -329,10 +328,8 @@ impl Queues {
             }
             None => false,
         };
-        let (key, destination) = (
-            record::binding_key(vhost_name, &source, &binding),
-            binding.destination.clone(),
-        );
+        let key = record::binding_key(vhost_name, &source, &binding);
+        let destination = binding.destination.clone();
         if let Some(bindings) = vhost.bound_to.get_mut(&destination)
             && bindings.remove(&(source, binding))
         {

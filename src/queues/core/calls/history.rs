@@ -42,7 +42,8 @@ impl Queues {
             let is_whole = history.push(remembered.clone(), HISTORY_BYTES_MAX - others);
             self.history_bytes = others + history.bytes;
             if !is_whole {
-                let (resource, limit) = (exchange_named(vhost, name), HISTORY_BYTES_MAX >> 20);
+                let resource = exchange_named(vhost, name);
+                let limit = HISTORY_BYTES_MAX >> 20;
                 let text = format_args!(
                     "{resource} keeps fewer messages than its length, because all histories have {limit} MiB."
                 );

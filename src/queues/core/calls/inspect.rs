@@ -132,7 +132,9 @@ impl Queues {
         messages: &[MessageId],
     ) -> Result<(Vec<EntryView>, bool), Error> {
         let id = self.inspected(session, queue)?.id;
-        let (unsent, mut views, mut bytes) = (self.unsent(id), Vec::new(), 0);
+        let unsent = self.unsent(id);
+        let mut views = Vec::new();
+        let mut bytes = 0;
         for message in messages {
             let Some(queue) = self.queues.get(&id) else {
                 break;

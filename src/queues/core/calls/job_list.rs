@@ -34,7 +34,8 @@ impl JobQueue {
             let all = session.progress.iter();
             all.filter_map(|(id, text)| Some((session.held.get(*id)?.message, text.clone())))
         }));
-        let (mut rows, mut bytes) = (Vec::new(), 0);
+        let mut rows = Vec::new();
+        let mut bytes = 0;
         for (added, state, entry) in self.oldest(queues, state, after, count) {
             if bytes >= PAGE_BYTES {
                 break;
@@ -114,7 +115,8 @@ impl JobQueue {
         let leaving = leaving
             .flat_map(|(state, queue)| queue.leaving.iter().map(move |it| (state, it.entry)));
 
-        let (mut latest_first, mut entries) = (BinaryHeap::new(), Vec::new());
+        let mut latest_first = BinaryHeap::new();
+        let mut entries = Vec::new();
         for (state, entry) in stored.chain(leaving) {
             let added = Self::added(queues, entry.message);
             let is_full = latest_first.len() >= count;

@@ -129,10 +129,8 @@ impl JobQueue {
             };
             queues.declare_queue(session, queue, Some(spec))?;
         }
-        let (kind, arguments) = (
-            "x-delayed-message".into(),
-            table(&[("x-delayed-type", "fanout")]),
-        );
+        let kind = "x-delayed-message".into();
+        let arguments = table(&[("x-delayed-type", "fanout")]);
         let spec = ExchangeSpec {
             kind,
             durable: true,
@@ -357,10 +355,8 @@ impl JobQueue {
             return None;
         }
         let delivery = DeliveryId(queues.next_id());
-        let (queue, session) = (
-            queues.queues.get_mut(&at)?,
-            queues.sessions.get_mut(&self.session)?,
-        );
+        let queue = queues.queues.get_mut(&at)?;
+        let session = queues.sessions.get_mut(&self.session)?;
         let entry = queue.take_ready(entry.message)?;
         queue.hold(entry);
         queues.store.changes.note(at);

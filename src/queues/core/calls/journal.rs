@@ -170,7 +170,8 @@ impl Queues {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;
         };
-        let (mut recalled, mut consumers) = (Vec::new(), SortedSet::new());
+        let mut recalled = Vec::new();
+        let mut consumers = SortedSet::new();
         session.outputs.retain(|pending| match pending {
             Pending::Delivery(outgoing)
                 if outgoing.consumer.is_some_and(|consumer| {

@@ -22,7 +22,8 @@ impl Links for Queues {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;
         };
-        let (waiting, consumer) = (session.unsent().count(), session.consumers.first().copied());
+        let waiting = session.unsent().count();
+        let consumer = session.consumers.first().copied();
         session.link.get_or_insert_default();
         session.credit = Some((credit as usize).saturating_sub(waiting) as i64);
         for _ in credit as usize..waiting {
@@ -97,7 +98,8 @@ impl Links for Queues {
                         .merge(held.queue, held.message, annotations)
             });
             if !fits {
-                let (resource, (count, bytes)) = (queue.resource(), ANNOTATIONS_MAX);
+                let resource = queue.resource();
+                let (count, bytes) = ANNOTATIONS_MAX;
                 let text = format_args!(
                     "ignored modified annotations in {resource}. A message can have {count} with {} KiB in total, and all \
                      messages {} MiB.",
@@ -215,7 +217,8 @@ impl Queues {
             .sessions
             .get(&id)
             .filter(|session| !session.is_full())?;
-        let (link, consumer) = (session.link.as_ref()?, session.consumers.first()?);
+        let link = session.link.as_ref()?;
+        let consumer = session.consumers.first()?;
         let queue = self.queues.get(&self.consumers.get(consumer)?.queue)?;
         Some(if !queue.is_active(*consumer) {
             false

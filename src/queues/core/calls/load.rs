@@ -40,7 +40,8 @@ impl Queues {
         let is_old = definitions
             .iter()
             .any(|(key, value)| record::is_first_format(key, value));
-        let (mut orphans, mut positions) = (Vec::new(), SortedMap::new());
+        let mut orphans = Vec::new();
+        let mut positions = SortedMap::new();
         let mut has_policies = false;
         for (key, value) in definitions {
             // Once, for the exchanges that each virtual host begins with. What follows chooses its

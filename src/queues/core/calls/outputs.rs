@@ -172,7 +172,8 @@ impl Queues {
         loop {
             let session = self.sessions.get_mut(&id)?;
             session.advance_barrier();
-            let (store, is_cut) = (&self.store, session.is_cut);
+            let store = &self.store;
+            let is_cut = session.is_cut;
             let pending = session.outputs.pop_front_if(|pending| match pending {
                 Pending::Barrier {
                     mark,
@@ -317,7 +318,9 @@ impl Queues {
         if self.trace.is_on
             && let Some(queue) = self.queues.get(&held.queue)
         {
-            let (message, connection, consumer) = (held.message, session.connection, held.consumer);
+            let message = held.message;
+            let connection = session.connection;
+            let consumer = held.consumer;
             self.trace.emit(queue, |vhost, queue| Event::Delivered {
                 vhost,
                 queue,

@@ -202,7 +202,8 @@ impl Queues {
         vhost: &Vhost,
         message: &Message,
     ) -> Result<(), Error> {
-        let (client, properties) = (&session.client, &message.properties);
+        let client = &session.client;
+        let properties = &message.properties;
         let resource = exchange_named(&client.vhost, &message.exchange);
         // A shovel moves messages that the server has accepted, perhaps under the higher limit of
         // another version.
@@ -261,7 +262,8 @@ impl Queues {
                 .get(&client.user)
                 .is_some_and(|user| user.tags.iter().any(|tag| tag == "impersonator"))
         {
-            let (claimed, user) = (String::from_utf8_lossy(claimed), &client.user);
+            let claimed = String::from_utf8_lossy(claimed);
+            let user = &client.user;
             return refuse(format!(
                 "user_id property set to '{claimed}' but authenticated user was '{user}'"
             ));
@@ -319,7 +321,8 @@ impl Queues {
         mut route: Route,
         origin: Origin,
     ) -> Placed {
-        let (id, mut steps) = (MessageId(self.next_id()), 0);
+        let id = MessageId(self.next_id());
+        let mut steps = 0;
         if !route.histories.is_empty() {
             self.remember(vhost, &route.histories, message, origin.has_one_key);
         }
@@ -339,7 +342,8 @@ impl Queues {
         self.jms.filter_steps += steps as u64;
         self.trace_route(vhost, id, message, &route, origin);
         let is_persistent = origin.is_record || message.properties.is_persistent();
-        let (mut users, mut is_stored) = (0, false);
+        let mut users = 0;
+        let mut is_stored = false;
         for queue in route
             .queues
             .iter()
@@ -369,7 +373,9 @@ impl Queues {
             }
             None => fields::group(message),
         };
-        let (is_routed, mut accepted, mut streams) = (!route.queues.is_empty(), true, Vec::new());
+        let is_routed = !route.queues.is_empty();
+        let mut accepted = true;
+        let mut streams = Vec::new();
         for queue_id in route.queues {
             let Some(queue) = self.queues.get_mut(&queue_id) else {
                 continue;

@@ -191,7 +191,8 @@ impl Queues {
     /// Publishes the next message. With confirms it waits until all queues of its route have room,
     /// since each refused attempt would leave copies in the others.
     fn forward(&mut self, id: ShovelId, message: Message, mode: AckMode) -> Result<(), Error> {
-        let ([_, session], bytes) = (id.sessions(), message.body.len());
+        let [_, session] = id.sessions();
+        let bytes = message.body.len();
         let route = self
             .scope(session)?
             .1

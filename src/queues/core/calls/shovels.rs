@@ -30,7 +30,8 @@ impl Queues {
                     Phase::Running(transfer) => ("running", None, Some(transfer)),
                     Phase::Terminated(reason) => ("terminated", Some(&**reason), None),
                 };
-                let (spec, mut endpoints) = (&shovel.spec, shovel.spec.endpoints());
+                let spec = &shovel.spec;
+                let mut endpoints = shovel.spec.endpoints();
                 endpoints.extend([
                     ("src_protocol", spec.from.protocol),
                     ("dest_protocol", spec.to.protocol),
@@ -91,7 +92,9 @@ impl Queues {
             );
             self.warn("ignored settings", "Shovel internal", &text);
         }
-        let (id, vhost, name) = (ShovelId(self.shovels.next_id), vhost.clone(), name.clone());
+        let id = ShovelId(self.shovels.next_id);
+        let vhost = vhost.clone();
+        let name = name.clone();
         let shovel = Shovel {
             vhost,
             name,
@@ -117,10 +120,8 @@ impl Queues {
         self.stop_shovel(id, Phase::Starting);
         let spec = self.shovels.all.remove(&id)?.spec;
         self.shovels.active.retain(|other| *other != id);
-        let (vhost, queue) = (
-            &spec.from.uri().vhost,
-            self.parameters.get(key)?.queue.clone()?,
-        );
+        let vhost = &spec.from.uri().vhost;
+        let queue = self.parameters.get(key)?.queue.clone()?;
         if successor
             .is_some_and(|next| next.source == spec.source && next.from.uri().vhost == *vhost)
         {
@@ -157,10 +158,8 @@ impl Queues {
         let Some(shovel) = self.shovels.all.get(&id) else {
             return Ok(());
         };
-        let (spec, key) = (
-            shovel.spec.clone(),
-            [shovel.vhost.clone(), SHOVEL.into(), shovel.name.clone()],
-        );
+        let spec = shovel.spec.clone();
+        let key = [shovel.vhost.clone(), SHOVEL.into(), shovel.name.clone()];
         let [from, to] = id.sessions();
         self.connect_end(from, &key, &spec.from)?;
         self.connect_end(to, &key, &spec.to)?;
@@ -257,7 +256,8 @@ impl Queues {
         key: &ParameterKey,
         end: &End,
     ) -> Result<(), Error> {
-        let (uri, name) = (end.uri(), format!("Shovel {}", key[2]));
+        let uri = end.uri();
+        let name = format!("Shovel {}", key[2]);
         if let Some(user) = &uri.user
             && uri
                 .password
@@ -369,10 +369,8 @@ impl Queues {
                     })
             })?,
         };
-        let (destination, key) = (
-            Destination::Queue(queue.name.clone()),
-            binding_key.to_owned().into(),
-        );
+        let destination = Destination::Queue(queue.name.clone());
+        let key = binding_key.to_owned().into();
         self.bind(
             session,
             exchange,

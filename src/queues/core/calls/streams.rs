@@ -450,7 +450,8 @@ impl Queues {
             return;
         }
         let (message, content) = self.store.detach(message);
-        let (message, bytes) = (without_bcc(message), content.len() + 320);
+        let message = without_bcc(message);
+        let bytes = content.len() + 320;
         self.topics.appending_bytes += bytes;
         let appending = Appending {
             left: topics.len() as u32,
@@ -602,7 +603,8 @@ impl Queues {
         let Some(consumer) = self.consumers.get_mut(&id) else {
             return;
         };
-        let (to, needs_ack) = (consumer.session, record.needs_ack);
+        let to = consumer.session;
+        let needs_ack = record.needs_ack;
         let (Some(session), Some(queue)) =
             (self.sessions.get_mut(&to), self.queues.get(&record.queue))
         else {
@@ -671,10 +673,8 @@ impl Queues {
         // their sizes matter.
         let limit =
             |limit: Option<u64>| limit.filter(|_| queue.settings.overflow != Overflow::DropHead);
-        let (max_length, max_bytes) = (
-            limit(queue.settings.max_length),
-            limit(queue.settings.max_bytes),
-        );
+        let max_length = limit(queue.settings.max_length);
+        let max_bytes = limit(queue.settings.max_bytes);
         let (length, bytes) = queue.length();
         if bytes >= max_bytes.unwrap_or(u64::MAX).min(SOURCE_WINDOW.1) {
             return;
@@ -722,7 +722,8 @@ impl Queues {
             )
         });
         source.positions.offsets.insert(partition, next);
-        let (vhost, is_durable) = (queue.vhost.clone(), queue.spec.durable);
+        let vhost = queue.vhost.clone();
+        let is_durable = queue.spec.durable;
         self.atomically(|queues| {
             replaced
                 .iter()

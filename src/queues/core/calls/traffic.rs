@@ -78,7 +78,8 @@ impl Queues {
         let client = origin
             .connection
             .and_then(|id| Some((id, &self.connections.get(&id)?.client)));
-        let (mut sender, mut has_share) = (None, false);
+        let mut sender = None;
+        let mut has_share = false;
         if let Some((connection, client)) = client {
             let is_named = origin.is_jms || message.exchange.is_empty();
             let name: &[u8] = if is_named { &message.routing_key } else { &[] };

@@ -28,7 +28,8 @@ pub fn hash_float(number: f64) -> u32 {
 /// Jump consistent hashing (Lamping and Veach, 2014), with Erlang's generator `exs1024` seeded by
 /// the key.
 pub fn bucket(key: u64, buckets: u64) -> u64 {
-    let (mut random, mut bucket) = (Xorshift1024::new(key), 0);
+    let mut random = Xorshift1024::new(key);
+    let mut bucket = 0;
     loop {
         let next = ((bucket + 1) as f64 / random.uniform()) as u64;
         if next >= buckets {

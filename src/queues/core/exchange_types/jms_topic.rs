@@ -39,7 +39,8 @@ pub(crate) fn parse(arguments: &Table) -> Result<TopicSelector, String> {
     if text.len() > BYTES_MAX {
         return Err(format!("a selector has at most {BYTES_MAX} bytes"));
     }
-    let (mut rest, mut headers) = (text, BTreeMap::new());
+    let mut rest = text;
+    let mut headers = BTreeMap::new();
     let term = Term::read(&mut rest, 0).filter(|_| rest.trim() == ".");
     let source = term.and_then(|term| term.translate(&mut headers));
     let selector = source.and_then(|source| Selector::parse(&source).ok()?);
@@ -67,7 +68,8 @@ fn take(rest: &mut &str, token: &str) -> bool {
 
 /// Reads up to the closing quote.
 fn quoted(rest: &mut &str, quote: char) -> Option<String> {
-    let (mut text, mut characters) = (String::new(), rest.chars());
+    let mut text = String::new();
+    let mut characters = rest.chars();
     loop {
         text.push(match characters.next()? {
             '\\' => match characters.next()? {

@@ -72,7 +72,9 @@ impl Slots {
                 binding,
             )
         });
-        let (mut row, mut seen, mut end) = (Vec::new(), SortedSet::new(), 0);
+        let mut row = Vec::new();
+        let mut seen = SortedSet::new();
+        let mut end = 0;
         for (_, binding) in SortedSet::from_iter(ordered) {
             if !self.is_weighted {
                 end += 1;

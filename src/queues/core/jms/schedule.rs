@@ -138,7 +138,8 @@ impl Schedule {
         if [REPEAT, CRON].iter().any(|name| job.header(name).is_some()) {
             delivery.properties.message_id = Some(id().into());
         }
-        let (sent_at, expiration) = (fields::timestamp(job), fields::expiration(job));
+        let sent_at = fields::timestamp(job);
+        let expiration = fields::expiration(job);
         let headers = delivery.properties.headers.get_or_insert_default();
         for name in [DELAY, PERIOD, REPEAT, CRON, DUE] {
             headers.remove(name);

@@ -306,7 +306,8 @@ impl Search<'_> {
 
     /// The next instruction and position, or `None` for a failure.
     fn step(&mut self, current: usize, at: usize) -> Result<Option<(usize, usize)>, GaveUp> {
-        let (next, text) = (current + 1, self.text);
+        let next = current + 1;
+        let text = self.text;
         Ok(match self.program.instructions[current] {
             Instruction::Class(class) => {
                 let class = &self.program.classes[class];
@@ -352,7 +353,8 @@ impl Search<'_> {
                 behind,
                 is_wanted,
             } => {
-                let ((least, most), mut is_found) = (behind.unwrap_or((0, 0)), false);
+                let (least, most) = behind.unwrap_or((0, 0));
+                let mut is_found = false;
                 for width in least..=most.min(at) {
                     is_found = self
                         .run_inner(next, at - width, behind.map(|_| at))?
@@ -422,7 +424,8 @@ fn has(class: &Class, character: char) -> bool {
 }
 
 fn holds(anchor: Anchor, text: &[char], at: usize) -> bool {
-    let (before, after) = (text[..at].last(), text.get(at));
+    let before = text[..at].last();
+    let after = text.get(at);
     let is_word = |it: Option<&char>| it.is_some_and(|it| it.is_ascii_alphanumeric() || *it == '_');
     match anchor {
         Anchor::Start => before.is_none(),

@@ -83,12 +83,10 @@ impl Pattern {
     /// on their order.
     pub fn matches_each(&self, names: &[&str]) -> Option<Vec<bool>> {
         let bytes: usize = names.iter().map(|name| name.len()).sum();
-        let (limit, mut steps) = (
-            bytes
-                .saturating_mul(LIST_STEPS_PER_BYTE)
-                .saturating_add(LIST_STEPS),
-            0,
-        );
+        let limit = bytes
+            .saturating_mul(LIST_STEPS_PER_BYTE)
+            .saturating_add(LIST_STEPS);
+        let mut steps = 0;
         let matches = |name: &&str| {
             let is_match = self.search(name, &mut steps);
             (steps <= limit).then_some(is_match)
@@ -180,7 +178,9 @@ fn literal(text: &str) -> String {
 /// lookahead would not apply.
 fn lookahead(text: &str) -> Option<(&str, bool, &str)> {
     let inner = text.strip_prefix("^(?!").or(text.strip_prefix("^(?="))?;
-    let (mut depth, mut is_in_class, mut end) = (1, false, None);
+    let mut depth = 1;
+    let mut is_in_class = false;
+    let mut end = None;
     let mut characters = inner.char_indices();
     while let Some((at, character)) = characters.next() {
         match character {
@@ -288,7 +288,8 @@ mod tests {
 
     #[test]
     fn the_steps_depend_on_the_length_of_the_name() {
-        let (short, long) = ("q".repeat(40) + ".dlq", "q".repeat(251) + ".dlq");
+        let short = "q".repeat(40) + ".dlq";
+        let long = "q".repeat(251) + ".dlq";
         for (text, name, most) in [
             (r"^(\w+\.?)+\1!", &short, 20_000),
             (r"^(\w+\.?)+\1!", &long, 251_000),

@@ -123,7 +123,8 @@ impl<'a> Parser<'a> {
         if depth > DEPTH_MAX {
             return Err("groups are nested too deeply");
         }
-        let (mut choices, mut sequence) = (Vec::new(), Vec::new());
+        let mut choices = Vec::new();
+        let mut sequence = Vec::new();
         loop {
             self.skip_blanks()?;
             if self.rest.is_empty() || !self.is_quoting && self.rest.starts_with(['|', ')']) {
@@ -394,7 +395,8 @@ impl<'a> Parser<'a> {
     }
 
     fn class(&mut self) -> Parsed {
-        let (is_negated, mut ranges) = (self.take("^"), Vec::new());
+        let is_negated = self.take("^");
+        let mut ranges = Vec::new();
         // A bracket at the beginning is a member.
         while ranges.is_empty() || !self.take("]") {
             let mut member = self.member()?;
@@ -415,7 +417,8 @@ impl<'a> Parser<'a> {
 
     fn member(&mut self) -> Parsed<Ranges> {
         if self.take("[:") {
-            let (is_negated, name) = (self.take("^"), self.until(']')?);
+            let is_negated = self.take("^");
+            let name = self.until(']')?;
             return named_class(name.strip_suffix(':').unwrap_or(""), is_negated);
         }
         match self.next()? {
@@ -463,7 +466,8 @@ fn named_class(name: &str, is_negated: bool) -> Parsed<Ranges> {
     if !is_negated {
         return Ok(ranges.collect());
     }
-    let (mut gaps, mut from) = (Vec::new(), 0);
+    let mut gaps = Vec::new();
+    let mut from = 0;
     for (low, high) in ranges {
         gaps.extend((from < low).then(|| (from, low - 1)));
         from = high + 1;

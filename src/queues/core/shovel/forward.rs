@@ -12,7 +12,8 @@ const HOPS_MAX: usize = 100;
 
 impl Shovel {
     pub fn outgoing(&self, delivery: &Delivery, now: Instant, cluster: &str) -> Message {
-        let (spec, old) = (&self.spec, &delivery.message);
+        let spec = &self.spec;
+        let old = &delivery.message;
         let mut properties = overlay(spec.properties.clone(), old.properties.clone());
         if changes_bare_message(&spec.properties, &old.properties) {
             amqp1::drop_sections(&mut properties);

@@ -138,7 +138,8 @@ impl ShovelSpec {
             (None, None) => return Err("Must specify 'src-exchange' or 'src-queue'".into()),
             _ => return Err("Cannot specify 'src-exchange' and 'src-queue'".into()),
         };
-        let (exchange, queue) = (fields.name("dest-exchange")?, fields.name("dest-queue")?);
+        let exchange = fields.name("dest-exchange")?;
+        let queue = fields.name("dest-queue")?;
         if exchange.is_some() && queue.is_some() {
             return Err("Cannot specify 'dest-exchange' and 'dest-queue'".into());
         }
@@ -229,7 +230,8 @@ fn read_properties(table: &Table) -> Result<Properties, String> {
             u8::try_from(natural(value)?).ok()
         })
     };
-    let (delivery_mode, priority) = (byte("delivery_mode")?, byte("priority")?);
+    let delivery_mode = byte("delivery_mode")?;
+    let priority = byte("priority")?;
     let timestamp = fields.get(&["timestamp"], "a number", natural)?;
     let mut text = |key| {
         fields

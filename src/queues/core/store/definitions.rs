@@ -21,7 +21,8 @@ impl Store {
         {
             return;
         }
-        let (key, value) = (Bytes::from(key), Bytes::from(value));
+        let key = Bytes::from(key);
+        let value = Bytes::from(value);
         self.write_definition(key.clone(), Some(value.clone()));
         self.definition_bytes += journal_bytes(&key, &value);
         if let Some((old, _)) = self

@@ -214,7 +214,8 @@ impl Journal {
 
     /// Writes the tombstone of a content or an entry, which may overtake other records.
     pub(super) fn remove(&mut self, key: Key, note: Option<Note>) {
-        let (record, ordered) = (self.tombstone(key), self.ordered);
+        let record = self.tombstone(key);
+        let ordered = self.ordered;
         self.write(record, note);
         if !self.removals.is_rewritten(key) {
             self.ordered = ordered;

@@ -264,7 +264,8 @@ impl Store {
             }
         }
         for content in self.contents.drain() {
-            let (id, memory) = (content.id, content.memory());
+            let id = content.id;
+            let memory = content.memory();
             if content.users == 0 {
                 self.first_messages.remove(&id);
                 for piece in 0..record::pieces(content.bytes) {

@@ -392,7 +392,9 @@ impl Definition {
         let version = read_definition_version(key, value)?;
         Ok(match key.try_get_u8()? {
             VHOST => {
-                let (description, tags, kind) = (long(value)?, list(value)?, short(value)?);
+                let description = long(value)?;
+                let tags = list(value)?;
+                let kind = short(value)?;
                 let default_queue_type = (!kind.is_empty()).then(|| kind.to_string());
                 Self::Vhost {
                     name: short(key)?,
@@ -443,7 +445,8 @@ impl Definition {
             }
             EXCHANGE => {
                 let (vhost, name, id, [auto_delete, internal]) = read_head(key, value)?;
-                let (kind, arguments) = (short(value)?.to_string(), read_table(value)?);
+                let kind = short(value)?.to_string();
+                let arguments = read_table(value)?;
                 let spec = ExchangeSpec {
                     kind,
                     durable: true,
@@ -460,8 +463,8 @@ impl Definition {
             }
             QUEUE => {
                 let (vhost, name, id, [auto_delete, owns_topic]) = read_head(key, value)?;
-                let (arguments, is_separate) =
-                    (read_table(value)?, version == SEPARATE_STREAM_VERSION);
+                let arguments = read_table(value)?;
+                let is_separate = version == SEPARATE_STREAM_VERSION;
                 let spec = QueueSpec {
                     durable: true,
                     exclusive: false,
@@ -478,7 +481,9 @@ impl Definition {
                 }
             }
             BINDING => {
-                let (vhost, source, name) = (short(key)?, short(key)?, short(key)?);
+                let vhost = short(key)?;
+                let source = short(key)?;
+                let name = short(key)?;
                 let destination = if key.try_get_u8()? == 0 {
                     Destination::Queue(name)
                 } else {
@@ -500,7 +505,8 @@ impl Definition {
                 }
             }
             POSITION => {
-                let (queue, (offset, topic_id)) = (QueueId(read_id(key)?), read_position(value)?);
+                let queue = QueueId(read_id(key)?);
+                let (offset, topic_id) = read_position(value)?;
                 Self::Position {
                     queue,
                     partition: key.try_get_i32()?,

@@ -66,7 +66,9 @@ impl Keyed for Content {
     }
 
     fn from_words([id, offset, bytes, users, moves, _]: Words) -> Option<Self> {
-        let (bytes, users, moves) = (bytes as u32, users as u32, moves as u32);
+        let bytes = bytes as u32;
+        let users = users as u32;
+        let moves = moves as u32;
         Some(Self {
             id: MessageId(id),
             offset: offset as i64,

@@ -58,7 +58,8 @@ impl Appends {
         message: &Message,
         new: MessageId,
     ) -> MessageId {
-        let (position, fingerprint) = (Some(position), fingerprint(message));
+        let position = Some(position);
+        let fingerprint = fingerprint(message);
         let is_like = |it: &Append| it.stream == stream && it.fingerprint == fingerprint;
         let known = self
             .0

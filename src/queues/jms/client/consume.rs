@@ -51,7 +51,8 @@ pub(super) struct Consumer {
 
 impl Consumer {
     pub fn new(spec: SubscriberSpec) -> Self {
-        let (sources, unacked) = (Vec::new(), SortedMap::new());
+        let sources = Vec::new();
+        let unacked = SortedMap::new();
         Self {
             spec,
             sources,
@@ -84,7 +85,8 @@ impl Client {
     /// The sequence number of a consumer's unsettled message with this JMSMessageID. `hint` is
     /// tried first.
     pub fn find(&self, consumer: ConsumerNumber, id: &[u8], hint: Option<u64>) -> Option<u64> {
-        let (unacked, id) = (&self.consumers.get(&consumer)?.unacked, fields::hash(id));
+        let unacked = &self.consumers.get(&consumer)?.unacked;
+        let id = fields::hash(id);
         let hint = hint.filter(|hint| unacked.get(hint).is_some_and(|it| it.id == id));
         hint.or_else(|| {
             unacked

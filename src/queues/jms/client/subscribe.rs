@@ -205,7 +205,8 @@ impl Client {
         topics: &[&Address],
         queues: &mut Queues,
     ) -> Result<String, Error> {
-        let (session, client_id) = (control(self.id), self.logged_in()?);
+        let session = control(self.id);
+        let client_id = self.logged_in()?;
         let list = Address::list(&Vec::from_iter(topics.iter().map(|topic| (*topic).clone())));
         let is_durable = asked.durable.is_some();
         let arguments = [

@@ -15,7 +15,9 @@ use crate::resources::{accounts, bindings, parameters, topology};
 pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     call.administrator()?;
     let all = &*call.queues;
-    let (mut exchanges, mut queues, mut bindings) = (Vec::new(), Vec::new(), Vec::new());
+    let mut exchanges = Vec::new();
+    let mut queues = Vec::new();
+    let mut bindings = Vec::new();
     // A shovel that reads an exchange makes its queue itself.
     let of_shovels = SortedSet::from_iter(all.shovel_queues());
     for vhost in call

@@ -56,7 +56,9 @@ pub fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
         return Err(bad_request("vhost_not_found"));
     }
     let definitions = parse(call.text()?)?;
-    let (session, by, host) = (call.session, call.caller.user.clone(), call.host());
+    let session = call.session;
+    let by = call.caller.user.clone();
+    let host = call.host();
     let amqp_ports = &host.amqp_ports();
     let load = |queues: &mut Queues| {
         let mut import = Import {
@@ -301,7 +303,8 @@ impl Import<'_> {
     }
 
     fn permission(&mut self, fields: Fields) -> Result<(), Error> {
-        let (vhost, user) = (self.open(fields)?, fields.name("user")?);
+        let vhost = self.open(fields)?;
+        let user = fields.name("user")?;
         if self.queues.user(user).is_none() {
             return Err(invalid(format!(
                 "there is no user '{user}'. Add it to the list users"
@@ -360,7 +363,8 @@ impl Import<'_> {
         if component != SHOVEL {
             return self.skip(lacking_component(component));
         }
-        let (vhost, name) = (self.open(fields)?, fields.name("name")?);
+        let vhost = self.open(fields)?;
+        let name = fields.name("name")?;
         let author = Author {
             user: None,
             amqp_ports: self.amqp_ports,
@@ -375,7 +379,8 @@ impl Import<'_> {
     }
 
     fn exchange(&mut self, fields: Fields) -> Result<(), Error> {
-        let (vhost, name) = (self.open(fields)?, fields.name("name")?);
+        let vhost = self.open(fields)?;
+        let name = fields.name("name")?;
         fields.required("type")?;
         let spec = topology::exchange_of(fields, true)?;
         let resource = Resource {
@@ -404,7 +409,8 @@ impl Import<'_> {
     }
 
     fn queue(&mut self, fields: Fields) -> Result<(), Error> {
-        let (vhost, name) = (self.open(fields)?, fields.name("name")?);
+        let vhost = self.open(fields)?;
+        let name = fields.name("name")?;
         let mut spec = topology::queue_of(fields, true)?;
         // `rabbitmqctl export_definitions` writes the type beside the arguments, and some versions
         // write its Erlang module.
@@ -470,11 +476,9 @@ impl Import<'_> {
     }
 
     fn binding(&mut self, fields: Fields) -> Result<(), Error> {
-        let (vhost, source, name) = (
-            self.open(fields)?,
-            fields.name("source")?,
-            fields.name("destination")?,
-        );
+        let vhost = self.open(fields)?;
+        let source = fields.name("source")?;
+        let name = fields.name("destination")?;
         let is_reserved =
             |name: &str| name.starts_with("amq.") && self.queues.exchange(&vhost, name).is_none();
         if is_reserved(source) || is_reserved(name) {

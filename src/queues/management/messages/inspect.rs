@@ -168,7 +168,8 @@ impl Inspection {
             .as_deref()
             .map(expiration)
             .transpose()?;
-        let (queues, session) = (&mut *call.queues, call.session);
+        let queues = &mut *call.queues;
+        let session = call.session;
         let is_routed = if let Some(destination) = fields.text("destination")? {
             let own = queues.jms_vhost();
             if vhost != own {
@@ -321,7 +322,8 @@ impl Target {
         match self {
             Self::Back(move_back) => move_back(queues, session, message),
             Self::Queue(queue) => {
-                let (exchange, routing_key) = ("".into(), queue.to_string().into());
+                let exchange = "".into();
+                let routing_key = queue.to_string().into();
                 queues.publish_to_queue(
                     session,
                     queue,

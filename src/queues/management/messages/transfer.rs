@@ -133,10 +133,8 @@ impl Transfer {
         call.open(vhost)?;
         call.queues.queue(vhost, queue).ok_or_else(not_found)?;
         let list = List::asked_by(call, item)?;
-        let (skip, count) = (
-            call.url.natural("skip", u64::MAX)?.unwrap_or(0),
-            count_wanted(call)?,
-        );
+        let skip = call.url.natural("skip", u64::MAX)?.unwrap_or(0);
+        let count = count_wanted(call)?;
         call.queues.browse(call.session, queue, skip, count)?;
         call.queues.barrier(call.session, false);
         Ok(Self::Browse(list))

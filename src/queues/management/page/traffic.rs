@@ -32,11 +32,12 @@ pub fn messages(call: &Call) -> Reply<Json> {
     let most = traffic::MESSAGES_MAX as u64;
     let after = call.url.natural("after", u64::MAX)?.unwrap_or(0);
     let window = call.url.natural("window", most)?.unwrap_or(most) as usize;
-    let (count, shown) = (
-        call.url.natural("count", most)?.unwrap_or(COUNT) as usize,
-        shown_bytes(call)?,
-    );
-    let (mut items, mut steps, mut bytes, mut cut) = (Vec::new(), 0, 0, None);
+    let count = call.url.natural("count", most)?.unwrap_or(COUNT) as usize;
+    let shown = shown_bytes(call)?;
+    let mut items = Vec::new();
+    let mut steps = 0;
+    let mut bytes = 0;
+    let mut cut = None;
     for recorded in recording
         .messages()
         .rev()
@@ -81,7 +82,8 @@ pub fn message(call: &Call, id: &str) -> Reply<Json> {
 /// The counts of the clients since the recording began, and those of the queues since the server
 /// started.
 pub fn counts(call: &Call) -> Reply<Json> {
-    let (recording, queues) = (recording(call)?, &*call.queues);
+    let recording = recording(call)?;
+    let queues = &*call.queues;
     let known = recording.clients();
     let connected = clients::listed(queues)
         .take(CLIENTS_MAX)

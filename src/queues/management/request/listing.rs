@@ -72,7 +72,8 @@ fn paged(mut items: Vec<Json>, page: &str, columns: &[Vec<&str>], url: &Url) -> 
         let mut found = search(&names, name, url.is_true("use_regex"))?.into_iter();
         items.retain(|_| found.next() == Some(true));
     }
-    let (filtered, skipped) = (items.len(), (page as usize - 1).saturating_mul(size));
+    let filtered = items.len();
+    let skipped = (page as usize - 1).saturating_mul(size);
     if skipped > filtered {
         let reason = format!("Page out of range, page: {page} page size: {size}, len: {filtered}");
         return Err(Response::error(400, "page_out_of_range", reason));

@@ -328,7 +328,8 @@ pub fn put_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {
 pub fn policy_of(fields: Fields) -> Result<Policy, Error> {
     fields.require(&["pattern", "definition"])?;
     let pattern = fields.required("pattern")?;
-    let (apply_to, priority) = (fields.text("apply-to")?, fields.integer("priority")?);
+    let apply_to = fields.text("apply-to")?;
+    let priority = fields.integer("priority")?;
     Policy::new(
         pattern,
         apply_to.unwrap_or("all"),

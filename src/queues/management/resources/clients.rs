@@ -86,7 +86,8 @@ pub fn channels_of(call: &Call, connection: &str) -> Reply<Json> {
 
 /// The sessions of AMQP 1.0 that have links. Each link is a session of the queues.
 pub fn sessions_of(call: &Call, name: &str) -> Reply<Json> {
-    let (queues, connection) = (&*call.queues, named(call, name)?);
+    let queues = &*call.queues;
+    let connection = named(call, name)?;
     let is_jms = connection.client.properties.get(CLIENT_ID).is_some();
     if connection.client.protocol != Some("AMQP 1-0") || is_jms {
         return Err(bad_request(
@@ -132,11 +133,13 @@ pub fn channel(call: &Call, name: &str) -> Reply<Json> {
         .strip_suffix(')')
         .and_then(|it| it.rsplit_once(" ("))
         .ok_or_else(not_found)?;
-    let (queues, connection) = (&*call.queues, named(call, connection)?);
+    let queues = &*call.queues;
+    let connection = named(call, connection)?;
     let session = queues
         .sessions(connection.id)
         .find(|it| Ok(it.id.number) == number.parse());
-    let (session, vhost) = (session.ok_or_else(not_found)?, &connection.client.vhost);
+    let session = session.ok_or_else(not_found)?;
+    let vhost = &connection.client.vhost;
     let consumers = queues
         .consumers(vhost)
         .filter(|consumer| consumer.session == session.id);
@@ -262,7 +265,8 @@ fn channel_list(call: &Call, connection: &ConnectionView) -> Vec<Json> {
 }
 
 fn channel_json(call: &Call, connection: &ConnectionView, session: &SessionView) -> Json {
-    let (client, number) = (connection.client, session.id.number);
+    let client = connection.client;
+    let number = session.id.number;
     let mut json = json!({
         "name": format!("{} ({number})", client.name),
         "number": number,

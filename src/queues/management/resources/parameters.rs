@@ -114,7 +114,8 @@ pub fn put_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.queues
         .vhost(vhost)
         .ok_or_else(|| missing("vhost_not_found"))?;
-    let (value, amqp_ports) = (shovel_of(Fields(&call.json()?))?, call.host().amqp_ports());
+    let value = shovel_of(Fields(&call.json()?))?;
+    let amqp_ports = call.host().amqp_ports();
     let author = Author {
         user: call.caller.user.as_deref(),
         amqp_ports: &amqp_ports,
@@ -205,8 +206,10 @@ fn status_json(vhost: &str, shovel: &ShovelView) -> Json {
 
 /// `2026-03-09 7:05:00`, as RabbitMQ's shovels write a time.
 fn utc(ms: u64) -> String {
-    let (mut days, seconds) = (ms / 86_400_000, ms / 1000 % 86_400);
-    let (mut year, mut month) = (1970_u64, 1);
+    let mut days = ms / 86_400_000;
+    let seconds = ms / 1000 % 86_400;
+    let mut year = 1970_u64;
+    let mut month = 1;
     loop {
         let is_leap =
             year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
@@ -216,7 +219,9 @@ fn utc(ms: u64) -> String {
             _ => 31,
         };
         if days < length {
-            let (hour, minute, second) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
+            let hour = seconds / 3600;
+            let minute = seconds / 60 % 60;
+            let second = seconds % 60;
             return format!(
                 "{year}-{month:02}-{:02} {hour}:{minute:02}:{second:02}",
                 days + 1

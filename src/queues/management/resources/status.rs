@@ -44,7 +44,9 @@ pub fn version(queues: &Queues) -> &'static str {
 }
 
 pub fn overview(call: &Call) -> Reply<Json> {
-    let (queues, vhosts, host) = (&*call.queues, call.visible_vhosts(), call.host());
+    let queues = &*call.queues;
+    let vhosts = call.visible_vhosts();
+    let host = call.host();
     let is_visible = |user: &str| call.caller.is_monitor() || call.caller.is(user);
     let connections = queues
         .connections()

@@ -65,7 +65,8 @@ fn the_export_of_one_virtual_host_loads_into_another() {
 #[test]
 fn a_wrong_item_is_named_and_nothing_changes() {
     let mut server = Server::new();
-    let (before, records) = (server.get("definitions"), server.journal.len());
+    let before = server.get("definitions");
+    let records = server.journal.len();
     for (pointer, value, reason) in [
         (
             "/users/0/password_hash",

@@ -160,7 +160,8 @@ fn the_scene_has_the_first_messages_of_queues_and_consumers() {
     let session = server.connect(7, "guest");
     server.consume(session, "q", 1);
     let scene = server.get("tabmq/scene/%2F?messages=1");
-    let (queue, consumer) = (&scene["queues"][0], &scene["consumers"][0]);
+    let queue = &scene["queues"][0];
+    let consumer = &scene["consumers"][0];
     assert_eq!(
         [
             &queue["ready"],

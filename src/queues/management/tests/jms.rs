@@ -30,10 +30,8 @@ impl Server {
             body: text.to_owned().into(),
             ..JmsMessage::default()
         };
-        let (to, message) = (
-            Address::parse(to, AddressKind::Queue),
-            message.into_message().unwrap(),
-        );
+        let to = Address::parse(to, AddressKind::Queue);
+        let message = message.into_message().unwrap();
         self.queues.check_send(&to, &message).unwrap();
         self.queues.send(session, &to, message, None);
         self.run();

@@ -24,10 +24,8 @@ fn a_list_is_filtered_with_the_expressions_of_policies() {
 }
 
 fn page(names: &[&str]) -> serde_json::Value {
-    let (items, count) = (
-        Vec::from_iter(names.iter().map(|name| json!({ "name": name }))),
-        names.len(),
-    );
+    let items = Vec::from_iter(names.iter().map(|name| json!({ "name": name })));
+    let count = names.len();
     json!({
         "total_count": 2, "filtered_count": count, "item_count": count, "items": items,
         "page": 1, "page_size": 100, "page_count": count.min(1),

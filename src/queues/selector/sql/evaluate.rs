@@ -74,7 +74,8 @@ fn compute<'a>(sign: u8, left: &Operand, right: &Operand) -> Option<Operand<'a>>
             b'%' => (right != 0).then(|| left.wrapping_rem(right)),
             _ => None,
         });
-    let (left, right) = (left.double()?, right.double()?);
+    let left = left.double()?;
+    let right = right.double()?;
     exact.map(Long).or(match sign {
         b'+' => Some(Double(left + right)),
         b'-' => Some(Double(left - right)),

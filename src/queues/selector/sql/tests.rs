@@ -23,7 +23,8 @@ fn an_expression_is_true_false_or_unknown() {
             .unwrap()
             .matches(&|name| field(name), &mut 0)
     };
-    let (yes, no) = (Some(true), Some(false));
+    let yes = Some(true);
+    let no = Some(false);
     for (text, expected) in [
         (
             "n / 2 = x AND n % 2 = 1 AND -n * 2 + 010 = 0 AND x = 0.25E+1",

@@ -167,10 +167,8 @@ pub enum Response<'a> {
 /// Takes the next request, if it is whole.
 pub fn read(input: &mut BytesMut) -> Option<serde_json::Result<Request>> {
     let mut rest = &input[..];
-    let (head, body) = (
-        rest.try_get_u32().ok()? as usize,
-        rest.try_get_u32().ok()? as usize,
-    );
+    let head = rest.try_get_u32().ok()? as usize;
+    let body = rest.try_get_u32().ok()? as usize;
     let request = serde_json::from_slice(&rest.get(..head.checked_add(body)?)?[..head]);
     input.advance(8 + head);
     let body = input.split_to(body).freeze();

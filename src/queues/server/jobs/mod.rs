@@ -111,7 +111,8 @@ impl Connection {
             // `Unused` must not overtake the last job of a closed tab, whose files it would give
             // up.
             let waits = matches!(request.op, Op::Add | Op::Fail | Op::Retry | Op::Unused);
-            let (call, reads) = (request.call, matches!(request.op, Op::Failed | Op::List));
+            let call = request.call;
+            let reads = matches!(request.op, Op::Failed | Op::List);
             if waits && is_blocked && !is_full || reads && self.output.len() > WINDOW_BYTES {
                 self.next = Some(request);
                 break;
@@ -224,7 +225,8 @@ impl Connection {
         }
         let [session, reader] = self.sessions();
         let properties = Table::from_iter([("connection_name", Value::text(&request.note))]);
-        let (vhost, name) = (VHOST.into(), self.name.clone());
+        let vhost = VHOST.into();
+        let name = self.name.clone();
         let client = Client {
             vhost,
             name,
@@ -252,8 +254,9 @@ impl Connection {
         is_full: bool,
         queues: &mut Queues,
     ) -> Result<(), Error> {
-        let (call, delivery, [_, reader]) =
-            (request.call, DeliveryId(request.tag), self.sessions());
+        let call = request.call;
+        let delivery = DeliveryId(request.tag);
+        let [_, reader] = self.sessions();
         let Some(jobs) = &mut self.jobs else {
             return self.open(now, &request, queues);
         };
@@ -415,7 +418,8 @@ impl Connection {
         let Some(jobs) = &self.jobs else {
             return Ok(false);
         };
-        let ([session, _], old) = (self.sessions(), delivery.message_id);
+        let [session, _] = self.sessions();
+        let old = delivery.message_id;
         let place = (jobs.queue(request.op == Op::Retry), old);
         let mut job = Message::clone(&delivery.message);
         let headers = job.properties.headers.get_or_insert_default();

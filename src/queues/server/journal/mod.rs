@@ -210,8 +210,9 @@ impl Journal {
             return Ok(None);
         };
         let tail = Tail::new(self.fence.clone(), *has_fenced, end, pages.clone());
-        let (paging, removals, mut trim) =
-            (Paging::new(pages), Removals::default(), Trim::default());
+        let paging = Paging::new(pages);
+        let removals = Removals::default();
+        let mut trim = Trim::default();
         trim.schedule(now);
         // Until the fence is committed the predecessor may write, whatever the brokers answer
         // meanwhile.

@@ -58,7 +58,8 @@ impl Preflight {
         refuses_guest: bool,
     ) -> Self {
         let (identity, metadata, topics) = Default::default();
-        let (step, topic) = (Step::TransactionalId, Topic::new(now, net));
+        let step = Step::TransactionalId;
+        let topic = Topic::new(now, net);
         Self {
             definitions,
             refuses_guest,
@@ -150,13 +151,11 @@ impl Preflight {
                 .filter(|name| name.as_str() != JOURNAL_TOPIC);
             self.topics = names.map(|name| (name.as_str().into(), 0)).collect();
         }
-        let (options, pages) = (
-            Options {
-                seed: 0,
-                cache_bytes: 0,
-            },
-            Pages::new(ProducerId(-1)),
-        );
+        let options = Options {
+            seed: 0,
+            cache_bytes: 0,
+        };
+        let pages = Pages::new(ProducerId(-1));
         self.step = Step::Load(Box::new(Load::following(options, pages)));
         Ok(true)
     }

@@ -116,7 +116,8 @@ impl Pages {
 
     /// The records from the start of `wanted` on, which `fetch` was given.
     pub fn read(&mut self, net: &Net, answer: Answer, wanted: Range<i64>) -> Result<Page, End> {
-        let (search, told_end) = (self.search.take(), damage_end(&answer));
+        let search = self.search.take();
+        let told_end = damage_end(&answer);
         let offset = search.map_or(wanted.start, Search::probe);
         let search = match (fetched(answer, offset), search) {
             (Ok(fetched), None) if fetched.is_hole => {
@@ -151,9 +152,11 @@ impl Pages {
     }
 
     fn decode(&self, fetched: &Fetched, wanted: &Range<i64>) -> Page {
-        let (mut records, mut foreign, mut has_ordered) =
-            (Vec::new(), Vec::<Range<i64>>::new(), false);
-        let (mut removals, mut markers) = (Vec::new(), Vec::new());
+        let mut records = Vec::new();
+        let mut foreign = Vec::<Range<i64>>::new();
+        let mut has_ordered = false;
+        let mut removals = Vec::new();
+        let mut markers = Vec::new();
         let mut offsets = wanted.start..fetched.next.min(wanted.end);
         for (header, batch) in fetched
             .batches
@@ -177,13 +180,11 @@ impl Pages {
                 .into_iter()
                 .filter(|one| own.contains(&one.offset.0))
             {
-                let (offset, record) = (
-                    one.offset.0,
-                    Record {
-                        key: one.key.unwrap_or_default(),
-                        value: one.value,
-                    },
-                );
+                let offset = one.offset.0;
+                let record = Record {
+                    key: one.key.unwrap_or_default(),
+                    value: one.value,
+                };
                 if Marker::source_in(&record.key).is_some() {
                     markers.push((record.key, record.value.is_some()));
                 } else if is_ours || is_fence(&record) || !record.is_foreign() {

@@ -217,14 +217,12 @@ impl Writer {
         if self.retry_at > now {
             return;
         }
-        let (window, acks) = (
-            self.window(now),
-            if mutated(Mutation::JournalAcksOne) {
-                1
-            } else {
-                -1
-            },
-        );
+        let window = self.window(now);
+        let acks = if mutated(Mutation::JournalAcksOne) {
+            1
+        } else {
+            -1
+        };
         for batch in self
             .batches
             .iter_mut()

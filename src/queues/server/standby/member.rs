@@ -351,10 +351,8 @@ impl Member {
             return Err(Failure::incomplete());
         };
         Failure::check(body.error_code)?;
-        let (id, address) = (
-            BrokerId(body.node_id.0),
-            (body.host.to_string(), body.port as u16),
-        );
+        let id = BrokerId(body.node_id.0);
+        let address = (body.host.to_string(), body.port as u16);
         self.net.learn_broker(id, address.0.clone(), address.1);
         self.coordinator = Some((id, address));
         Ok(())

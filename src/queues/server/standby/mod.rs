@@ -283,10 +283,8 @@ impl Succession {
                     .push_back(format!("{effect} this queue server. {text}"));
             }
         }
-        let (wanted, granted) = (
-            self.wanted_timeout.as_millis(),
-            self.member.session_timeout().as_millis(),
-        );
+        let wanted = self.wanted_timeout.as_millis();
+        let granted = self.member.session_timeout().as_millis();
         if self.member.is_known()
             && !std::mem::replace(&mut self.was_member, true)
             && wanted != granted

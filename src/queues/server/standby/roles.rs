@@ -54,7 +54,8 @@ impl Status {
 
     fn decode(mut bytes: &[u8]) -> Option<(Self, u32)> {
         let [_, flags] = bytes.try_get_u16().ok()?.to_be_bytes();
-        let (declines, in_contact) = (bytes.try_get_u32().ok()?, bytes.try_get_u32().ok()?);
+        let declines = bytes.try_get_u32().ok()?;
+        let in_contact = bytes.try_get_u32().ok()?;
         Some((
             Self {
                 is_active: flags & ACTIVE != 0,

@@ -167,7 +167,8 @@ impl Catalog {
     }
 
     fn count(&mut self, now: Instant, net: &mut Net, mut body: MetadataResponse) {
-        let (mut counts, mut partitions) = (SortedMap::new(), 0);
+        let mut counts = SortedMap::new();
+        let mut partitions = 0;
         let mut by_leader: SortedMap<BrokerId, Vec<ListOffsetsTopic>> = SortedMap::new();
         for topic in std::mem::take(&mut body.topics) {
             let is_listed = topic.error_code == 0 && !topic.is_internal;

@@ -47,7 +47,8 @@ fn strings(properties: &mut Properties) -> [(&'static str, &mut Option<Bytes>); 
 /// The record of a message.
 pub fn to_record(message: &Message) -> ProducerRecord {
     let mut properties = message.properties.clone();
-    let (mut headers, mut types) = (Vec::<RecordHeader>::new(), Vec::new());
+    let mut headers = Vec::<RecordHeader>::new();
+    let mut types = Vec::new();
     let mut needs_types = properties
         .headers
         .as_ref()
@@ -97,12 +98,11 @@ pub fn to_message(record: Record) -> Message {
         body: copy(&value.unwrap_or_default()),
         ..Message::default()
     };
-    let (mut table, mut is_of_amqp) = (Table::default(), false);
+    let mut table = Table::default();
+    let mut is_of_amqp = false;
     for (at, (name, value)) in headers.into_iter().enumerate() {
-        let (letter, value) = (
-            types.as_ref().and_then(|types| types.get(at)),
-            value.as_deref().map(copy),
-        );
+        let letter = types.as_ref().and_then(|types| types.get(at));
+        let value = value.as_deref().map(copy);
         if letter.is_none()
             && value
                 .as_ref()

@@ -195,7 +195,8 @@ impl Stomp {
                 .map(|value| message::number(name, value))
                 .transpose()
         };
-        let (is_browser, durable) = (is_true("browser"), frame.text(SUBSCRIPTION_NAME));
+        let is_browser = is_true("browser");
+        let durable = frame.text(SUBSCRIPTION_NAME);
         if is_browser && self.version == Version::V1_0 {
             return Err(Error::new(
                 "Queue Browser feature only valid for Stomp v1.1+ clients!",

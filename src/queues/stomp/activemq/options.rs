@@ -27,7 +27,8 @@ pub(super) fn parts(
         let Some(end) = text.find([',', '?']) else {
             return Some((text, ""));
         };
-        let (name, after) = (&text[..end], &text[end + 1..]);
+        let name = &text[..end];
+        let after = &text[end + 1..];
         if text[end..].starts_with(',') {
             rest = Some(after);
             return Some((name, ""));

@@ -23,7 +23,8 @@ pub fn properties(frame: &Frame) -> Result<Properties, Refusal> {
         timestamp: number_in(frame, "timestamp")?,
         ..Properties::default()
     };
-    let (mut headers, mut bytes) = (Table::default(), 0);
+    let mut headers = Table::default();
+    let mut bytes = 0;
     let too_long = |what: String, most| {
         Refusal::new("Invalid header", format!("{what} at most {most} bytes.\n"))
     };
@@ -72,7 +73,8 @@ pub fn properties(frame: &Frame) -> Result<Properties, Refusal> {
 /// Writes the message's own headers, in RabbitMQ's order. Of AMQP's headers, only strings and
 /// integers of 32 or 64 bits are passed on.
 pub fn write_headers(frame: &mut Writer, delivery: &Delivery) {
-    let (properties, extra) = (&delivery.message.properties, &delivery.extra_headers);
+    let properties = &delivery.message.properties;
+    let extra = &delivery.extra_headers;
     let own = properties
         .headers
         .iter()

@@ -258,7 +258,8 @@ impl Session {
             }
         }
         let (exchange, key) = to.route();
-        let (exchange, routing_key) = (exchange.into(), key.to_owned().into());
+        let exchange = exchange.into();
+        let routing_key = key.to_owned().into();
         let message = Box::new(Message {
             exchange,
             routing_key,
@@ -359,7 +360,8 @@ impl Session {
     /// Applies all steps, or none. A wrong step closes the connection, which requeues the messages
     /// that were taken for acks.
     fn commit(&mut self, frame: &Frame, queues: &mut Queues) -> Result<(), Refusal> {
-        let (mut publishes, mut settlements) = (Vec::new(), Vec::new());
+        let mut publishes = Vec::new();
+        let mut settlements = Vec::new();
         for step in self.transactions.end(transaction_of(frame)?)? {
             match step {
                 Step::Publish { message, receipt } => {

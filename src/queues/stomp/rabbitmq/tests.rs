@@ -61,7 +61,8 @@ impl Rig {
     }
 
     fn wait(&mut self, time: Duration) -> String {
-        let (end, mut sent) = (self.now + time, String::new());
+        let end = self.now + time;
+        let mut sent = String::new();
         while let Some(at) = self.connection.deadline().filter(|at| *at <= end) {
             self.now = at;
             self.connection.tick(at, &mut self.queues);

@@ -78,7 +78,9 @@ impl CommitsDurable {
             taken_off(id) || before.unaware_of.contains(&id) || now.unaware_of.contains(&id)
         };
         let wrong = |counted: &[BrokerId]| -> Option<String> {
-            let (name, broker, end) = (look.name(), look.broker, look.high_watermark);
+            let name = look.name();
+            let broker = look.broker;
+            let end = look.high_watermark;
             let without = counted.iter().copied().filter(|id| !has(*id));
             let (enough, missing): (bool, Vec<BrokerId>) = match status {
                 Some(_) => {

@@ -37,7 +37,8 @@ impl CompactedLogsComplete {
         if !elected || end >= committed {
             return Ok(());
         }
-        let (broker, name) = (look.broker, look.name());
+        let broker = look.broker;
+        let name = look.name();
         let what = format!(
             "broker {broker} leads {name} in epoch {epoch} with records up to {end}, but {committed} is committed"
         );

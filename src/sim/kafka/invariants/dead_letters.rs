@@ -34,7 +34,8 @@ impl DeadLetters {
             self.checked = self.checked.plus(1);
             let Some(letter) = letter else { continue };
             let number = |name| header(letter, name).and_then(|text| text.parse::<i64>().ok());
-            let (offset, deliveries) = (number("offset"), number("delivery.count"));
+            let offset = number("offset");
+            let deliveries = number("delivery.count");
             let is_exhausted = deliveries.is_some_and(|deliveries| deliveries >= deliveries_max);
             match offset.filter(|offset| is_exhausted || self.rejected.contains(offset)) {
                 Some(offset) => drop(self.dead.insert(offset)),

@@ -60,7 +60,8 @@ impl EpochsMonotonic {
             .entry((look.broker, look.id))
             .or_insert((look.life, epoch));
         if last.0 == look.life && epoch < last.1 {
-            let (name, broker) = (look.name(), look.broker);
+            let name = look.name();
+            let broker = look.broker;
             return violation(format!(
                 "{name} on broker {broker} went back from epoch {} to {epoch}",
                 last.1

@@ -245,7 +245,8 @@ impl Checker {
             self.look(world, storage, &look, None)?;
             seen.quorum = glance;
         }
-        let (replayed, image) = (broker.replayed(), broker.image());
+        let replayed = broker.replayed();
+        let image = broker.image();
         self.losses.replayed(id, broker);
         self.images.replayed(id, replayed, image)?;
         self.reassignments.replayed(replayed, image)?;

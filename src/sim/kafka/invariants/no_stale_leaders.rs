@@ -34,7 +34,8 @@ impl NoStaleLeaders {
             .filter(|other| *other != id)
             .collect();
         for tp in broker.replicas().hosted() {
-            let (replicas, life) = (broker.replicas(), world.incarnation(id));
+            let replicas = broker.replicas();
+            let life = world.incarnation(id);
             let (Some(status), Some(log)) = (replicas.status(tp), replicas.log(tp)) else {
                 continue;
             };

@@ -33,7 +33,8 @@ struct Rows {
 
 impl Database for Rows {
     async fn commit(&self, commit: &Commit) -> Result<(), IoError> {
-        let (fault, mut stored) = (self.fault.take(), self.stored.borrow_mut());
+        let fault = self.fault.take();
+        let mut stored = self.stored.borrow_mut();
         if fault != Some(false) {
             for change in &commit.changes {
                 self.puts

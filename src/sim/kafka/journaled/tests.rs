@@ -28,7 +28,8 @@ fn any_op(rng: &mut Rng, model: &MemoryStorage) -> IoOp {
     let log = log(rng.below(6));
     let end = model.last_chunk(log).map_or(0, |last| last.base.0 + 1);
     let [one, other] = [(); 2].map(|()| Offset(rng.below(end as u64 + 2) as i64));
-    let (from, to) = (one.min(other), one.max(other));
+    let from = one.min(other);
+    let to = one.max(other);
     let mut bytes = || {
         // Some look like a bundle.
         let head: &[u8] = if rng.below(10) == 0 { b"\xffBDL" } else { b"" };
@@ -39,14 +40,12 @@ fn any_op(rng: &mut Rng, model: &MemoryStorage) -> IoOp {
         .concat()
         .into()
     };
-    let (chunk, second, row) = (
-        Chunk {
-            base: from,
-            bytes: bytes(),
-        },
-        bytes(),
-        bytes(),
-    );
+    let chunk = Chunk {
+        base: from,
+        bytes: bytes(),
+    };
+    let second = bytes();
+    let row = bytes();
     let rows = |count: u64| {
         [from, to]
             .into_iter()
@@ -118,7 +117,8 @@ fn any_op(rng: &mut Rng, model: &MemoryStorage) -> IoOp {
 #[test]
 fn any_commits_read_back_as_from_a_plain_storage_through_failures_and_crashes() {
     for seed in 0..300 {
-        let (mut rng, mut model) = (Rng::new(seed), MemoryStorage::default());
+        let mut rng = Rng::new(seed);
+        let mut model = MemoryStorage::default();
         let mut journaled = Journaled::new(MemoryStorage::default(), seed);
         for _ in 0..150 {
             let mut ops = Vec::new();
@@ -165,10 +165,8 @@ fn a_commit_to_many_logs_is_one_row_and_the_journal_stays_small() {
 
 #[test]
 fn a_commit_that_is_split_into_entries_reads_back_whole() {
-    let (rows, journal) = (
-        Rows::default(),
-        tabmq_storage::journal::with_entries_of(1000),
-    );
+    let rows = Rows::default();
+    let journal = tabmq_storage::journal::with_entries_of(1000);
     assert_eq!(puts_of(&rows, &journal, 10, 2), 8);
     assert!(
         rows.stored
@@ -191,7 +189,8 @@ fn a_commit_that_is_split_into_entries_reads_back_whole() {
 #[test]
 fn the_truncations_after_a_failed_write_move_nothing_and_copy_no_bundle() {
     for is_moved in [false, true] {
-        let (rows, journal) = (Rows::default(), Journal::default());
+        let rows = Rows::default();
+        let journal = Journal::default();
         puts_of(&rows, &journal, 100, 20);
         while is_moved && at_once(journal.step(&rows)) == Ok(false) {}
         let before = rows.stored.borrow().size_bytes();
@@ -217,7 +216,8 @@ fn the_truncations_after_a_failed_write_move_nothing_and_copy_no_bundle() {
 
 #[test]
 fn the_records_of_deleted_logs_leave_the_journal() {
-    let (rows, journal) = (Rows::default(), Journal::default());
+    let rows = Rows::default();
+    let journal = Journal::default();
     puts_of(&rows, &journal, 10, 3);
     assert_eq!((journal.due(), journal.frees_space()), (Due::Never, false));
     let deletions = Vec::from_iter((0..10).map(|at| IoOp::DeleteLog { log: log(at) }));
@@ -238,7 +238,8 @@ fn the_records_of_deleted_logs_leave_the_journal() {
 
 #[test]
 fn a_closed_segment_is_merged_into_large_rows() {
-    let (rows, journal) = (Rows::default(), Journal::default());
+    let rows = Rows::default();
+    let journal = Journal::default();
     let mut ops: Vec<IoOp> = (0..=80)
         .map(|base| append(log(0), base, 50 << 10))
         .collect();
@@ -264,7 +265,8 @@ fn a_closed_segment_is_merged_into_large_rows() {
 #[test]
 fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
     for is_moved in [false, true] {
-        let (rows, journal) = (Rows::default(), Journal::default());
+        let rows = Rows::default();
+        let journal = Journal::default();
         puts_of(&rows, &journal, 5, 3);
         while is_moved && at_once(journal.step(&rows)) == Ok(false) {}
         let damaged = if is_moved { log(0) } else { ENTRIES };
@@ -276,13 +278,11 @@ fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
             } else {
                 bytes[at] ^= 0x80
             }
-            let (rows, chunks) = (
-                rows.clone(),
-                vec![Chunk {
-                    base: row.base,
-                    bytes: bytes.into(),
-                }],
-            );
+            let rows = rows.clone();
+            let chunks = vec![Chunk {
+                base: row.base,
+                bytes: bytes.into(),
+            }];
             let put = IoOp::Append {
                 log: damaged,
                 chunks,
@@ -312,7 +312,8 @@ fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
 /// Opens the journal as a broker does, and does the steps that may not wait. Also gives its logs
 /// and its damaged entries.
 fn opened(rows: &Rows) -> (Journal, Vec<LogId>, Vec<(Offset, usize)>) {
-    let (journal, mut inventory) = (Journal::default(), rows.stored.borrow_mut().inventory());
+    let journal = Journal::default();
+    let mut inventory = rows.stored.borrow_mut().inventory();
     at_once(journal.complete(rows, &mut inventory)).unwrap();
     let damaged = journal.take_damaged();
     while journal.due() == Due::Now {
@@ -323,7 +324,8 @@ fn opened(rows: &Rows) -> (Journal, Vec<LogId>, Vec<(Offset, usize)>) {
 
 #[test]
 fn whichever_entry_is_damaged_its_logs_lose_nothing_that_was_moved_or_is_written_later() {
-    let (rows, journal) = (Rows::default(), Journal::default());
+    let rows = Rows::default();
+    let journal = Journal::default();
     // Log 1 begins in the journal. Log 0 goes there, is moved by a large append, and goes there
     // again.
     let sizes = [(0, 100); 12]
@@ -388,7 +390,8 @@ fn whichever_entry_is_damaged_its_logs_lose_nothing_that_was_moved_or_is_written
 #[test]
 fn a_flipped_bit_in_the_head_of_an_entry_or_a_bundle_costs_no_chunk() {
     for is_moved in [false, true] {
-        let (rows, journal) = (Rows::default(), Journal::default());
+        let rows = Rows::default();
+        let journal = Journal::default();
         puts_of(&rows, &journal, 5, 3);
         while is_moved && at_once(journal.step(&rows)) == Ok(false) {}
         let reads = Vec::from_iter((0..5).map(|at| Read {
@@ -402,13 +405,11 @@ fn a_flipped_bit_in_the_head_of_an_entry_or_a_bundle_costs_no_chunk() {
         for bit in 0..8 * (row.bytes.len() - 200 * chunk_count) {
             let mut bytes = row.bytes.to_vec();
             bytes[bit / 8] ^= 1 << (bit % 8);
-            let (rows, chunks) = (
-                rows.clone(),
-                vec![Chunk {
-                    base: row.base,
-                    bytes: bytes.into(),
-                }],
-            );
+            let rows = rows.clone();
+            let chunks = vec![Chunk {
+                base: row.base,
+                bytes: bytes.into(),
+            }];
             let put = IoOp::Append {
                 log,
                 chunks,
@@ -428,9 +429,11 @@ fn a_flipped_bit_in_the_head_of_an_entry_or_a_bundle_costs_no_chunk() {
 
 #[test]
 fn a_missing_entry_is_reported() {
-    let (rows, journal) = (Rows::default(), Journal::default());
+    let rows = Rows::default();
+    let journal = Journal::default();
     puts_of(&rows, &journal, 5, 3);
-    let (from, to) = (Offset(1), Offset(2));
+    let from = Offset(1);
+    let to = Offset(2);
     let gone = IoOp::Rewrite {
         log: ENTRIES,
         from,
@@ -445,18 +448,17 @@ fn a_missing_entry_is_reported() {
 
 #[test]
 fn a_row_of_several_entries_that_has_lost_its_end_is_reported() {
-    let (rows, journal) = (Rows::default(), Journal::default());
+    let rows = Rows::default();
+    let journal = Journal::default();
     puts_of(&rows, &journal, 5, 3);
     let entries = rows.stored.borrow().chunks(ENTRIES);
     let whole = tabmq_storage::bundle(&entries);
     for size in 0..whole.bytes.len() - entries[2].bytes.len() {
-        let (cut, chunks) = (
-            Rows::default(),
-            vec![Chunk {
-                base: whole.base,
-                bytes: whole.bytes.slice(..size),
-            }],
-        );
+        let cut = Rows::default();
+        let chunks = vec![Chunk {
+            base: whole.base,
+            bytes: whole.bytes.slice(..size),
+        }];
         let put = IoOp::Append {
             log: ENTRIES,
             chunks,
@@ -471,7 +473,8 @@ fn a_row_of_several_entries_that_has_lost_its_end_is_reported() {
 
 #[test]
 fn the_checkpoints_of_busy_logs_stay_in_the_journal_until_it_is_idle() {
-    let (rows, journal) = (Rows::default(), Journal::default());
+    let rows = Rows::default();
+    let journal = Journal::default();
     let puts_of_round = || {
         rows.puts.take();
         assert_eq!(at_once(journal.step(&rows)), Ok(true));

@@ -1065,7 +1065,8 @@ impl World {
         let delay = min + Duration::from_millis(self.rng.below(max.as_millis() as u64 + 1));
         let end = self.stream_ends.entry(stream.number()).or_default();
         *end = (*end).max(self.now + delay);
-        let (ticket, at) = (self.queue.next_number(), *end);
+        let ticket = self.queue.next_number();
+        let at = *end;
         self.queue.push(at, happening);
         (ticket, at)
     }

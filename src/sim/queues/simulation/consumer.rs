@@ -112,7 +112,8 @@ impl Role for Consumer {
             ..
         } = context;
         let queue = &judge.ledger.layout.queues[self.queue];
-        let (is_stream, is_working) = (queue.kind == Kind::Stream, *phase == Phase::Work);
+        let is_stream = queue.kind == Kind::Stream;
+        let is_working = *phase == Phase::Work;
         let no_ack = is_working && queue.allows_no_ack && one_in(rng, 2);
         self.uses_gets = is_working && !is_stream && !queue.is_single_active && one_in(rng, 5);
         self.uses_transactions = !no_ack && !is_stream && one_in(rng, 3);

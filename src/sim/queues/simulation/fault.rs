@@ -105,7 +105,8 @@ impl fmt::Display for QueueFault {
 pub(super) fn draw(rng: &mut Rng, span_ms: u64) -> Vec<QueueFault> {
     let mut faults = Vec::new();
     for _ in 0..rng.below(5) {
-        let (client, seed) = (rng.next_u64(), rng.next_u64());
+        let client = rng.next_u64();
+        let seed = rng.next_u64();
         let (kind, for_max_ms) = match rng.below(18) {
             0..=2 => (Kind::Kill, 300),
             3 => (Kind::ShutDown, 500),

@@ -36,10 +36,8 @@ impl Intruder {
             return;
         }
         self.next_at = world.now() + Duration::from_millis(1 + self.rng.below(1000));
-        let (key, value) = (
-            Some(self.junk()),
-            (!one_in(&mut self.rng, 4)).then(|| self.junk()),
-        );
+        let key = Some(self.junk());
+        let value = (!one_in(&mut self.rng, 4)).then(|| self.junk());
         let topics = vec![(
             JOURNAL_TOPIC.into(),
             vec![ProducerRecord {
@@ -60,7 +58,8 @@ impl Intruder {
 
     /// A byte that could be a kind or a version, and then text.
     fn junk(&mut self) -> Bytes {
-        let (first, length) = (self.rng.below(20) as u8, 1 + self.rng.below(30));
+        let first = self.rng.below(20) as u8;
+        let length = 1 + self.rng.below(30);
         std::iter::once(first)
             .chain((0..length).map(|_| b'a' + self.rng.below(26) as u8))
             .collect()

@@ -106,7 +106,8 @@ impl Layout {
         for number in 0..2 + rng.below(3) {
             let mut queue = draw_queue(rng, number);
             if !one_in(rng, 5) {
-                let (name, origin) = (format!("{}.dead", queue.name), Some(queues.len() + 1));
+                let name = format!("{}.dead", queue.name);
+                let origin = Some(queues.len() + 1);
                 queue.dead = Some(queues.len());
                 queues.push(Queue {
                     name,
@@ -119,7 +120,8 @@ impl Layout {
             queues.push(queue);
         }
         if one_in(rng, 4) {
-            let (name, is_in_fanout) = ("log".to_owned(), one_in(rng, 2));
+            let name = "log".to_owned();
+            let is_in_fanout = one_in(rng, 2);
             queues.push(Queue {
                 name,
                 kind: Kind::Stream,
@@ -129,7 +131,8 @@ impl Layout {
             });
         }
         if one_in(rng, 4) {
-            let (name, consumers) = ("intake".to_owned(), 1 + rng.below(2) as usize);
+            let name = "intake".to_owned();
+            let consumers = 1 + rng.below(2) as usize;
             queues.push(Queue {
                 name,
                 has_source: true,

@@ -77,7 +77,9 @@ impl Link {
             frame_max: pick(rng, &[8192, 131_072]),
             ..Login::default()
         };
-        let (socket, server, client) = (host.connect(now), host.newest(), AmqpClient::new(login));
+        let socket = host.connect(now);
+        let server = host.newest();
+        let client = AmqpClient::new(login);
         let mut link = Self {
             socket,
             server,

@@ -38,7 +38,8 @@ pub(super) struct Publisher {
 
 impl Publisher {
     pub(super) fn new(mode: Mode, pause_max_ms: u64, body_bytes: u64, large_bodies: u64) -> Self {
-        let (unconfirmed, committing) = (BTreeMap::new(), Vec::new());
+        let unconfirmed = BTreeMap::new();
+        let committing = Vec::new();
         Self {
             mode,
             pause_max_ms,
@@ -58,7 +59,8 @@ impl Publisher {
         transaction: Option<Number>,
     ) -> Number {
         let Context { rng, judge, .. } = context;
-        let (layout, number) = (&judge.ledger.layout, judge.ledger.next_number());
+        let layout = &judge.ledger.layout;
+        let number = judge.ledger.next_number();
         let delay_ms = if one_in(rng, 10) {
             judge.ledger.stretched(1 + rng.below(1200))
         } else {

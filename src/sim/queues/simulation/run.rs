@@ -120,7 +120,8 @@ impl Affected for Clients<'_> {
 
 impl<'a> Run<'a> {
     fn new(plan: &'a Plan, is_traced: bool) -> Self {
-        let (world, mut host) = (plan.cluster.world(), Host::new(plan.seed()));
+        let world = plan.cluster.world();
+        let mut host = Host::new(plan.seed());
         host.cache_bytes = plan.cache_bytes;
         Self {
             plan,

@@ -115,10 +115,8 @@ impl Servers {
         host: &mut Host,
         workload: &mut Workload,
     ) {
-        let (id, end) = (
-            host.newest(),
-            world.now() + Duration::from_millis(fault.for_ms),
-        );
+        let id = host.newest();
+        let end = world.now() + Duration::from_millis(fault.for_ms);
         let judge = &mut workload.judge;
         judge.tell(format_args!("fault begins: {fault}"));
         match fault.kind {

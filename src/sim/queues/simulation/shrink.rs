@@ -49,7 +49,9 @@ pub fn shrink(plan: &Plan, mut kept: Vec<usize>, mut outcome: Outcome) -> Failur
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (trace, plan, seed) = (&self.outcome.trace, &self.plan, self.plan.seed());
+        let trace = &self.outcome.trace;
+        let plan = &self.plan;
+        let seed = self.plan.seed();
         for line in trace
             .iter()
             .skip(trace.len().saturating_sub(self.trace_lines))

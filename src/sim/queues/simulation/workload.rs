@@ -59,7 +59,8 @@ pub(super) struct Workload {
 
 impl Workload {
     pub(super) fn new(plan: &Plan, world: &World, is_traced: bool) -> Self {
-        let (mut rng, now) = (Rng::new(plan.seed() ^ 0x77ad), world.now());
+        let mut rng = Rng::new(plan.seed() ^ 0x77ad);
+        let now = world.now();
         let mut roles: Vec<Box<dyn Role>> = vec![Box::new(Declarer::default())];
         let last = pick(
             &mut rng,
@@ -308,7 +309,8 @@ impl Workload {
     }
 
     fn produce(&mut self, world: &mut World) {
-        let (now, number) = (world.now(), self.judge.ledger.next_number());
+        let now = world.now();
+        let number = self.judge.ledger.next_number();
         self.produces_at = Some(now + Duration::from_millis(1 + self.rng.below(400)));
         let partition = self.rng.below(SOURCE_PARTITIONS as u64) as i32;
         let message = methods::message("", SOURCE, number.body(10));

@@ -196,7 +196,8 @@ impl BatchClient {
                 partition,
                 offsets,
             } => {
-                let (from, committed) = (Some(offsets.start), Some(offsets));
+                let from = Some(offsets.start);
+                let committed = Some(offsets);
                 let read = Read {
                     from,
                     is_exact: false,
@@ -369,7 +370,8 @@ impl BatchClient {
                     Some(self.send_list_offsets(now, leader, &task.topic, task.partition, *bound));
             }
             Work::Read(read) => {
-                let (topic, partition) = (&task.topic, task.partition);
+                let topic = &task.topic;
+                let partition = task.partition;
                 read.asked = Some(match read.from {
                     None => self.send_list_offsets(now, leader, topic, partition, Bound::LogStart),
                     Some(from) => self.send_fetch(now, leader, topic, partition, from, read),

@@ -138,10 +138,8 @@ impl Read {
 
     /// The batches of a response, or a request for more bytes if no batch was complete.
     fn take_batches(&mut self, data: PartitionData) -> Result<Progress, ClientError> {
-        let (bytes, from) = (
-            data.records.unwrap_or_default(),
-            self.from.unwrap_or(Offset::ZERO),
-        );
+        let bytes = data.records.unwrap_or_default();
+        let from = self.from.unwrap_or(Offset::ZERO);
         let high_watermark = Offset(data.high_watermark);
         let first = batches(&bytes).next();
         if let Some(Range { end, .. }) = self.committed {

@@ -31,7 +31,8 @@ impl Sessions {
             let Some(mut unread) = session.unread.pop_front() else {
                 break;
             };
-            let (partition, renew_at) = (unread.partition, unread.renew_at);
+            let partition = unread.partition;
+            let renew_at = unread.renew_at;
             let Some(topic) = self.names.get(&partition.0) else {
                 continue;
             };
@@ -53,7 +54,8 @@ impl Sessions {
                 }
                 let first_delivery = self.next_delivery;
                 for record in &part.records {
-                    let (delivery, place) = (self.next_delivery, (partition, record.offset.0));
+                    let delivery = self.next_delivery;
+                    let place = (partition, record.offset.0);
                     session.locks.push(Lock {
                         delivery,
                         place,
@@ -62,7 +64,8 @@ impl Sessions {
                     });
                     self.next_delivery += 1;
                 }
-                let (delivery_count, records) = (part.delivery_count, part.records);
+                let delivery_count = part.delivery_count;
+                let records = part.records;
                 let batch = FetchedBatch {
                     topic: topic.clone(),
                     partition: partition.1,

@@ -132,7 +132,9 @@ impl Sessions {
         for leader in self.wanted.keys() {
             self.sessions.entry(*leader).or_default();
         }
-        let (options, renews, every) = (&self.options, self.renews, self.lock_time / 2);
+        let options = &self.options;
+        let renews = self.renews;
+        let every = self.lock_time / 2;
         let none = Wanted::default();
         self.sessions.retain(|broker, session| {
             if renews {
@@ -387,7 +389,8 @@ impl Sessions {
         match answer.error {
             None if answer.acquired.is_empty() => {}
             None => {
-                let (bytes, ranges) = (answer.records, answer.acquired.into());
+                let bytes = answer.records;
+                let ranges = answer.acquired.into();
                 let unread = Unread {
                     partition,
                     bytes,

@@ -139,10 +139,8 @@ fn invalid_offsets_are_refused_for_their_partitions_only() {
     let mut request = commit_request("", -1, "t", &[(0, 5), (1, 6), (2, 7)]);
     request.topics[0].partitions[1].committed_metadata = Some(text(&"x".repeat(4097)));
     let answer = commit_errors(h.call(8, "s", request));
-    let (too_large, unknown) = (
-        ErrorCode::OffsetMetadataTooLarge,
-        ErrorCode::UnknownTopicOrPartition,
-    );
+    let too_large = ErrorCode::OffsetMetadataTooLarge;
+    let unknown = ErrorCode::UnknownTopicOrPartition;
     assert_eq!(answer, [(0, 0), (1, too_large.code()), (2, unknown.code())]);
     assert!(matches!(
         h.records()[..],

@@ -121,7 +121,8 @@ fn step(h: &mut Harness, rng: &mut Rng, known: &mut Known) {
 fn every_request_gets_one_response_and_memory_matches_the_log() {
     for seed in 0..300 {
         let mut h = Harness::new();
-        let (mut rng, mut known) = (Rng::new(seed), Known::default());
+        let mut rng = Rng::new(seed);
+        let mut known = Known::default();
         for _ in 0..200 {
             step(&mut h, &mut rng, &mut known);
         }

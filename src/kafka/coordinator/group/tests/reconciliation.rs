@@ -91,7 +91,8 @@ fn check(clients: &[Client], seed: u64) {
 #[test]
 fn no_partition_has_two_readers_and_in_the_end_each_has_one() {
     for seed in 0..200 {
-        let (mut h, mut rng) = (Harness::new(), Rng::new(seed));
+        let mut h = Harness::new();
+        let mut rng = Rng::new(seed);
         h.topics(&[("t", PARTITIONS)]);
         let mut clients: Vec<Client> = Vec::new();
         let mut joined = 0;
@@ -147,18 +148,16 @@ fn no_partition_has_two_readers_and_in_the_end_each_has_one() {
             if clients.is_empty() { 0 } else { PARTITIONS },
             "seed {seed}: {clients:?}"
         );
-        let (least, most) = (
-            clients
-                .iter()
-                .map(|client| client.reads.len())
-                .min()
-                .unwrap_or(0),
-            clients
-                .iter()
-                .map(|client| client.reads.len())
-                .max()
-                .unwrap_or(0),
-        );
+        let least = clients
+            .iter()
+            .map(|client| client.reads.len())
+            .min()
+            .unwrap_or(0);
+        let most = clients
+            .iter()
+            .map(|client| client.reads.len())
+            .max()
+            .unwrap_or(0);
         assert!(most - least <= 1, "seed {seed}: {clients:?}");
     }
 }

@@ -118,12 +118,15 @@ fn damage_to_any_file_costs_only_the_damaged_batches_and_a_replica_can_fetch_the
     for seed in 0..1500 {
         let rng = &mut Rng::new(seed);
         let mut whole = Rig::filled(LOG, rng);
-        let (written, end, mut image) = (whole.served(), whole.log.log_end_offset(), whole.image());
+        let written = whole.served();
+        let end = whole.log.log_end_offset();
+        let mut image = whole.image();
         let file = *image
             .keys()
             .nth(rng.below(image.len() as u64) as usize)
             .unwrap();
-        let (at, is_flip) = (rng.below(image[&file].len() as u64) as usize, seed % 8 > 2);
+        let at = rng.below(image[&file].len() as u64) as usize;
+        let is_flip = seed % 8 > 2;
         let mut left = image.clone();
         match seed % 8 {
             0 => drop(image.remove(&file)),
@@ -196,7 +199,8 @@ fn a_copy_of_a_busy_folder_has_all_earlier_records_and_tells_what_it_lacks() {
     for seed in 0..200 {
         let rng = &mut Rng::new(seed);
         let mut busy = Rig::filled(LOG, rng);
-        let (before, early) = (busy.served(), busy.image());
+        let before = busy.served();
+        let early = busy.image();
         (0..4).for_each(|_| busy.write(rng));
         let copy = |mut data: Image, index: &Image| {
             data.insert(FileId::INDEX, index[&FileId::INDEX].clone());
@@ -234,7 +238,8 @@ fn a_write_of_the_metadata_log_that_a_power_cut_has_torn_is_left_out() {
         let rng = &mut Rng::new(seed);
         let mut rig = Rig::open(LogId::METADATA, Shared::default(), Offset::ZERO).unwrap();
         rig.write(rng);
-        let (before, index) = (rig.served(), rig.image().remove(&FileId::INDEX).unwrap());
+        let before = rig.served();
+        let index = rig.image().remove(&FileId::INDEX).unwrap();
         rig.write(rng);
         let mut image = rig.image();
         image.insert(FileId::INDEX, index);

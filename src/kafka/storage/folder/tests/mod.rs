@@ -86,7 +86,8 @@ impl Files for Shared {
     }
 
     fn write(&mut self, file: FileId, at: u64, bytes: &[u8]) -> Result<(), IoError> {
-        let (disk, at) = (&mut *self.0.borrow_mut(), at as usize);
+        let disk = &mut *self.0.borrow_mut();
+        let at = at as usize;
         let fails = std::mem::take(&mut disk.fails_next_write);
         let room = disk
             .capacity
@@ -190,7 +191,8 @@ fn append(log: LogId, chunks: Vec<Chunk>, rows: Vec<SegmentRow>, flush: bool) ->
 fn random_write(rng: &mut Rng, model: &MemoryStorage) -> IoOp {
     let log = [first_log(), second_log()][rng.below(2) as usize];
     let end = model.last_chunk(log).map_or(0, |last| last.base.0 + 1);
-    let (kind, from) = (rng.below(20), rng.below(end as u64 + 1) as i64);
+    let kind = rng.below(20);
+    let from = rng.below(end as u64 + 1) as i64;
     let to = from + rng.below(8) as i64;
     let rows = Vec::from_iter((rng.below(5) == 0).then(|| row(if kind < 14 { end } else { from })));
     let count = rng.below(5) as i64;
@@ -209,7 +211,8 @@ fn random_write(rng: &mut Rng, model: &MemoryStorage) -> IoOp {
             rows,
         },
         15 | 16 => {
-            let (chunks, gone) = (chunks(from..to), vec![Offset(to)]);
+            let chunks = chunks(from..to);
+            let gone = vec![Offset(to)];
             IoOp::Rewrite {
                 log,
                 from: Offset(from),
@@ -278,8 +281,9 @@ fn a_folder_keeps_the_storage_contract() {
 #[test]
 fn a_folder_reads_as_memory_does_and_frees_what_is_deleted() {
     for seed in 0..100 {
-        let (mut rng, disk, mut model) =
-            (Rng::new(seed), Shared::default(), MemoryStorage::default());
+        let mut rng = Rng::new(seed);
+        let disk = Shared::default();
+        let mut model = MemoryStorage::default();
         let mut folder = disk.open();
         for _ in 0..200 {
             let op = random_write(&mut rng, &model);
@@ -288,7 +292,8 @@ fn a_folder_reads_as_memory_does_and_frees_what_is_deleted() {
                 model.execute(op),
                 "seed {seed}"
             );
-            let (from, bytes_max) = (Offset(rng.below(60) as i64), rng.below(200) as usize);
+            let from = Offset(rng.below(60) as i64);
+            let bytes_max = rng.below(200) as usize;
             let read = IoOp::Read {
                 log: first_log(),
                 from,
@@ -318,11 +323,13 @@ fn a_folder_reads_as_memory_does_and_frees_what_is_deleted() {
 #[test]
 fn a_process_that_ends_at_any_step_leaves_an_operation_whole_or_not_at_all() {
     for seed in 0..15 {
-        let (mut rng, disk, mut model) =
-            (Rng::new(seed), Shared::default(), MemoryStorage::default());
+        let mut rng = Rng::new(seed);
+        let disk = Shared::default();
+        let mut model = MemoryStorage::default();
         let mut folder = disk.open();
         for _ in 0..80 {
-            let (op, before) = (random_write(&mut rng, &model), state_in(&mut model));
+            let op = random_write(&mut rng, &model);
+            let before = state_in(&mut model);
             disk.0.borrow_mut().steps = Some(Vec::new());
             assert_eq!(run(&mut folder, op.clone()), model.execute(op.clone()));
             let after = state_in(&mut model);
@@ -345,7 +352,9 @@ fn a_process_that_ends_at_any_step_leaves_an_operation_whole_or_not_at_all() {
 #[test]
 fn a_disk_that_is_full_at_any_byte_refuses_records_loses_none_and_takes_them_after_a_deletion() {
     for room in 4000..4400 {
-        let (disk, mut model, log) = (Shared::default(), MemoryStorage::default(), first_log());
+        let disk = Shared::default();
+        let mut model = MemoryStorage::default();
+        let log = first_log();
         let mut folder = disk.open();
         let used = disk.0.borrow().used();
         disk.0.borrow_mut().capacity = Some(used + room);
@@ -364,7 +373,8 @@ fn a_disk_that_is_full_at_any_byte_refuses_records_loses_none_and_takes_them_aft
         }
         folder.look_for_room();
         assert!(folder.is_full(), "room {room}");
-        let (chunks, rows) = (vec![chunk(0, 300)], vec![row(0)]);
+        let chunks = vec![chunk(0, 300)];
+        let rows = vec![row(0)];
         let commit = IoOp::Append {
             log: second_log(),
             chunks,
@@ -398,8 +408,11 @@ fn a_disk_that_is_full_at_any_byte_refuses_records_loses_none_and_takes_them_aft
 #[test]
 fn a_power_cut_spares_what_was_flushed_and_a_log_goes_on_after_it() {
     for seed in 0..300 {
-        let (mut rng, disk, log) = (Rng::new(seed), Shared::default(), first_log());
-        let (mut folder, flushed) = (disk.open(), rng.below(20) as i64);
+        let mut rng = Rng::new(seed);
+        let disk = Shared::default();
+        let log = first_log();
+        let mut folder = disk.open();
+        let flushed = rng.below(20) as i64;
         let all: Vec<Chunk> = (0..20).map(|base| chunk(base, 10)).collect();
         for (base, chunk) in (0..).zip(&all) {
             run(
@@ -445,7 +458,8 @@ fn a_power_cut_spares_what_was_flushed_and_a_log_goes_on_after_it() {
 
 #[test]
 fn retention_frees_the_files_of_its_segments() {
-    let (disk, log) = (Shared::default(), first_log());
+    let disk = Shared::default();
+    let log = first_log();
     let mut folder = disk.open();
     for base in 0..3 {
         run(

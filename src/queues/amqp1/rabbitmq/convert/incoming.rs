@@ -117,10 +117,8 @@ fn check_size(bytes: usize) -> Result<(), Error> {
 }
 
 fn properties(sections: &Sections) -> Result<Properties, Error> {
-    let (get, annotation) = (
-        |at| sections.properties.get(at),
-        |name| sections.annotations.get(name),
-    );
+    let get = |at| sections.properties.get(at);
+    let annotation = |name| sections.annotations.get(name);
     let basic = |name| {
         annotation(name)
             .and_then(Value::as_integer)

@@ -20,7 +20,8 @@ const TYPED_HEADERS_MAX: usize = 256;
 
 /// The payload of a transfer.
 pub fn from_queues(delivery: &Delivery) -> Bytes {
-    let (message, sections) = (&*delivery.message, original(&delivery.message));
+    let message = &*delivery.message;
+    let sections = original(&delivery.message);
     let bare = sections
         .as_ref()
         .map(|sections| &sections.payload[sections.bare..]);
@@ -135,10 +136,8 @@ fn typed(message: &Message) -> impl Iterator<Item = (Bytes, Value)> {
         let Field::Binary(encoded) = encoded else {
             return None;
         };
-        let (name, value) = (
-            name.slice(TYPED.len()..),
-            Reader::new(encoded).value().ok()?,
-        );
+        let name = name.slice(TYPED.len()..);
+        let value = Reader::new(encoded).value().ok()?;
         (name.starts_with(b"x-")
             && *message.properties.headers.as_ref()?.get(&name)? == field(&value)?)
         .then(|| (utf8(&name), value))

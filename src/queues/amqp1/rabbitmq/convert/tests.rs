@@ -29,7 +29,8 @@ fn publish(payload: &[u8]) -> Result<Message, Error> {
 }
 
 fn deliver(message: &Message, extra_headers: Table) -> Bytes {
-    let (message, message_id) = (Arc::new(message.clone()), tabmq_queues::MessageId(1));
+    let message = Arc::new(message.clone());
+    let message_id = tabmq_queues::MessageId(1);
     from_queues(&Delivery {
         id: None,
         consumer: None,
@@ -144,7 +145,9 @@ fn a_dead_letter_keeps_its_bare_message_and_the_types_of_its_annotations() {
         .as_mut()
         .unwrap()
         .set("x-changed", Field::text("modified"));
-    let (reason, time, exchange) = (DeathReason::Expired, Instant(9_000), "dead".into());
+    let reason = DeathReason::Expired;
+    let time = Instant(9_000);
+    let exchange = "dead".into();
     let dead = dead_letter(
         &message,
         Death {
@@ -376,7 +379,8 @@ proptest! {
         let mut bare = Vec::new();
         sections.into_iter().for_each(|(code, value)| Value::described(code, value).write(&mut bare));
 
-        let (message, mut journal) = (publish(&bare).unwrap(), Vec::new());
+        let message = publish(&bare).unwrap();
+        let mut journal = Vec::new();
         codec::write_properties(&mut journal, &message.properties);
         prop_assert_eq!(&codec::read_properties(&mut journal.into()).unwrap(), &message.properties);
         prop_assert!(parts.is_empty() || message.body == parts.concat());

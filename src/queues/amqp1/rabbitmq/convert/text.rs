@@ -41,7 +41,8 @@ pub fn urn(uuid: &[u8; 16]) -> String {
 
 /// The UUID that a URN names.
 pub(super) fn uuid(text: &[u8]) -> Option<[u8; 16]> {
-    let (mut rest, mut uuid) = (text.strip_prefix(URN.as_bytes())?, [0; 16]);
+    let mut rest = text.strip_prefix(URN.as_bytes())?;
+    let mut uuid = [0; 16];
     for (at, byte) in uuid.iter_mut().enumerate() {
         if matches!(at, 4 | 6 | 8 | 10) {
             rest = rest.strip_prefix(b"-")?;

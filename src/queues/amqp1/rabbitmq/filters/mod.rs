@@ -27,8 +27,9 @@ pub struct Filters {
 /// Of two filters that exclude each other, the later one counts. SQL excludes the filters on
 /// properties.
 pub fn read(filter_set: &Value) -> Filters {
-    let (mut filters, mut by_properties, mut by_sql) =
-        (Filters::default(), ByProperties::default(), None);
+    let mut filters = Filters::default();
+    let mut by_properties = ByProperties::default();
+    let mut by_sql = None;
     for (key, filter) in filter_set.entries().iter().rev() {
         let (descriptor, value) = match filter {
             Value::Described(described) => (&described.0, &described.1),

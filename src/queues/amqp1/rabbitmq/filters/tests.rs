@@ -63,7 +63,8 @@ fn a_message_of_0_9_1_is_filtered_as_it_would_be_delivered() {
         properties,
         ..Message::default()
     };
-    let (own, application) = (code::PROPERTIES_FILTER, code::APPLICATION_PROPERTIES_FILTER);
+    let own = code::PROPERTIES_FILTER;
+    let application = code::APPLICATION_PROPERTIES_FILTER;
     let sql = |text: &str| Value::described(code::SQL_FILTER, Value::string(text));
     for (filter, expected) in [
         (

@@ -55,7 +55,9 @@ impl Queues {
         let Some(queue) = self.queues.get_mut(&id) else {
             return;
         };
-        let (mut expired, mut next, date) = (Vec::new(), NEVER, self.skew.date(self.now));
+        let mut expired = Vec::new();
+        let mut next = NEVER;
+        let date = self.skew.date(self.now);
         for entry in queue.ready.iter().filter(|entry| entry.is_jms) {
             if entry.deadline <= date {
                 expired.push(entry)
@@ -85,10 +87,8 @@ impl Queues {
         let Some(queue) = self.queues.get(&id) else {
             return;
         };
-        let (source, jms_id) = (
-            Address::in_queue(&queue.name, old),
-            &old.properties.message_id,
-        );
+        let source = Address::in_queue(&queue.name, old);
+        let jms_id = &old.properties.message_id;
         if reason == DeathReason::Expired {
             self.jms
                 .notify(|| Notice::Expired(source.clone(), jms_id.clone()));

@@ -112,13 +112,11 @@ impl Queues {
         if !matches!(found, Some((_, true))) && self.vhosts.contains_key(self.jms.vhost()) {
             // A queue hides the topic of its name.
             found.inspect(|(topic, _)| self.remove_queue(*topic, None));
-            let (id, spec) = (
-                QueueId(self.next_id()),
-                QueueSpec {
-                    durable: true,
-                    ..QueueSpec::default()
-                },
-            );
+            let id = QueueId(self.next_id());
+            let spec = QueueSpec {
+                durable: true,
+                ..QueueSpec::default()
+            };
             let name = address.name.clone();
             self.insert_queue(Queue::new(
                 self.now,

@@ -44,7 +44,8 @@ enum Turn {
 impl Queues {
     /// As `deliver_next`. True also if it has found a message expired.
     pub(in crate::calls) fn deliver_selected(&mut self, id: QueueId) -> bool {
-        let (mut priority, mut at) = (i64::MAX, 0);
+        let mut priority = i64::MAX;
+        let mut at = 0;
         loop {
             let Some(queue) = self.queues.get(&id) else {
                 return false;
@@ -96,11 +97,9 @@ impl Queues {
         let Some(session) = self.sessions.get_mut(&consumer.session) else {
             return Turn::Ended;
         };
-        let (to, needs_ack, has_selector) = (
-            consumer.session,
-            !consumer.spec.no_ack,
-            consumer.search.selector.is_some(),
-        );
+        let to = consumer.session;
+        let needs_ack = !consumer.spec.no_ack;
+        let has_selector = consumer.search.selector.is_some();
         let is_limited =
             session.credit.is_some() || needs_ack && queue.settings.kind == QueueType::Classic;
         if !queue.is_active(next) || consumer.is_full() {
@@ -156,8 +155,9 @@ impl Queues {
         else {
             return Found::Nothing;
         };
-        let (search, selection, mut result) =
-            (&mut state.search, &mut queue.selection, Found::Nothing);
+        let search = &mut state.search;
+        let selection = &mut queue.selection;
+        let mut result = Found::Nothing;
         if self.now < search.paused_until {
             return Found::Later;
         }
@@ -251,11 +251,13 @@ impl Queues {
 
     /// `None` if the browser can't go on now.
     fn show_next(&mut self, id: QueueId, browser: ConsumerId) -> Option<()> {
-        let (queue, consumer) = (self.queues.get_mut(&id)?, self.consumers.get_mut(&browser)?);
+        let queue = self.queues.get_mut(&id)?;
+        let consumer = self.consumers.get_mut(&browser)?;
         let ConsumerKind::Browser { before } = consumer.kind else {
             return None;
         };
-        let (to, search) = (consumer.session, &mut consumer.search);
+        let to = consumer.session;
+        let search = &mut consumer.search;
         let session = self.sessions.get_mut(&to)?;
         let next_of = |entries: &IdMap<Entry>| entries.iter_from(search.from(0)).next();
         let next = queue
@@ -275,7 +277,8 @@ impl Queues {
         }
         let is_shown = (queue.is_delay() || !has_expired(&entry, self.skew.date(self.now)))
             && self.store.can_deliver(&entry);
-        let (selector, selection) = (search.selector.as_deref(), &mut queue.selection);
+        let selector = search.selector.as_deref();
+        let selection = &mut queue.selection;
         let Some(is_selected) = selects(
             selector,
             &entry,

@@ -26,11 +26,9 @@ impl Queues {
             .iter()
             .map(|it| (SELECTOR, Value::text(it.text())))
             .collect();
-        let (tag, no_ack, prefetch) = (
-            Bytes::copy_from_slice(&spec.tag),
-            spec.no_ack,
-            spec.prefetch,
-        );
+        let tag = Bytes::copy_from_slice(&spec.tag);
+        let no_ack = spec.no_ack;
+        let prefetch = spec.prefetch;
         let shown = ConsumerSpec {
             tag,
             no_ack,
@@ -172,10 +170,8 @@ impl Queues {
             }
         }
         session.output_bytes = 0;
-        let (held, consumers) = (
-            Vec::from_iter(session.held.iter()),
-            session.consumers.clone(),
-        );
+        let held = Vec::from_iter(session.held.iter());
+        let consumers = session.consumers.clone();
         for held in held {
             let release = release(held.id);
             if release == Release::Keep || self.take_delivery(id, held.id).is_none() {

@@ -241,17 +241,16 @@ fn a_held_letter_does_not_keep_the_journal_from_being_trimmed() {
 #[test]
 fn no_committed_message_is_lost_whatever_happens_in_between() {
     for seed in 0..60 {
-        let (mut rng, mut h) = (
-            Rng::new(seed),
-            Harness::with_cache(seed as usize % 2 * 2000),
-        );
+        let mut rng = Rng::new(seed);
+        let mut h = Harness::with_cache(seed as usize % 2 * 2000);
         declare_work(&mut h, "amq.fanout", &format!("{SAFE} x-message-ttl=20"));
         let targets = ["one", "two"];
         targets
             .iter()
             .for_each(|queue| bound(&mut h, "amq.fanout", queue, ONE));
         h.flush();
-        let (mut sent, mut received) = (BTreeSet::new(), BTreeSet::new());
+        let mut sent = BTreeSet::new();
+        let mut received = BTreeSet::new();
         for step in 0..200 {
             let target = targets[rng.below(2) as usize];
             match rng.below(10) {

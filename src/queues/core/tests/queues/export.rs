@@ -18,11 +18,9 @@ fn exported(harness: &mut Harness, queue: &str) -> Vec<(String, Option<Instant>)
     assert_eq!(export.loaded().unwrap(), [""; 0]);
     let file = Bytes::from(export.take_unwritten());
     let mut read = |at: u64, length: usize| file.slice(at as usize..at as usize + length);
-    let (queue, mut from, mut all) = (
-        export.queue_id("/", queue).unwrap(),
-        MessageId(0),
-        Vec::new(),
-    );
+    let queue = export.queue_id("/", queue).unwrap();
+    let mut from = MessageId(0);
+    let mut all = Vec::new();
     loop {
         let messages = export.messages(queue, from, &mut read).unwrap();
         let Some(last) = messages.last() else {

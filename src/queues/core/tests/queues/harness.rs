@@ -157,7 +157,8 @@ impl Harness {
         let Some(from) = self.wanted_offset() else {
             return false;
         };
-        let (mut bytes, mut end) = (0, self.log.end);
+        let mut bytes = 0;
+        let mut end = self.log.end;
         for (offset, record) in self.log.records.range(from..) {
             if bytes > 256 << 10 {
                 end = *offset;

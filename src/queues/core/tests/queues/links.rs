@@ -336,7 +336,8 @@ fn messages_at_the_back_keep_their_order_and_lose_their_priority() {
         );
         h.put(with(message("", "q", "high"), |it| it.priority = Some(9)));
         h.send("q", "a b");
-        let (high, a) = (h.take("q"), h.take("q"));
+        let high = h.take("q");
+        let a = h.take("q");
         h.end(A, &[a, high], Outcome::Requeue);
         h
     };
@@ -362,10 +363,8 @@ fn the_type_of_an_annotation_goes_with_its_value_or_if_there_is_no_room() {
     h.declare("q", &kind("quorum"));
     h.send("q", "m");
     attach(&mut h, "q", 0, prefetch(0));
-    let (typed, reserved) = (
-        format!("{}x-opt-1", amqp1::TYPED),
-        format!("{}x-death", amqp1::TYPED),
-    );
+    let typed = format!("{}x-opt-1", amqp1::TYPED);
+    let reserved = format!("{}x-death", amqp1::TYPED);
     let long = text(&"a".repeat(9 << 10));
     for (annotations, kept) in [
         (

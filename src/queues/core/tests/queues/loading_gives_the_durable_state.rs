@@ -45,7 +45,8 @@ struct Run {
 #[test]
 fn for_any_committed_prefix() {
     let seeds = std::env::var("QUEUES_SEEDS").map_or(18, |seeds| seeds.parse().unwrap());
-    let (mut fetches, mut trimmed) = (0, 0);
+    let mut fetches = 0;
+    let mut trimmed = 0;
     for seed in 0..seeds {
         println!("seed {seed}");
         let mut run = Run::new(
@@ -196,11 +197,9 @@ impl Run {
         } else {
             self.pick(&[10, 500, 9000])
         };
-        let (mode, key, exchange) = (
-            self.pick(&[1, 2, 2, 2]),
-            self.pick(&QUEUES),
-            self.pick(&["", "", "x", "amq.fanout"]),
-        );
+        let mode = self.pick(&[1, 2, 2, 2]);
+        let key = self.pick(&QUEUES);
+        let exchange = self.pick(&["", "", "x", "amq.fanout"]);
         let body = body_of(&format!("{}{length}", if mode == 2 { 'p' } else { 't' }));
         let priority = Some(self.rng.below(7) as u8);
         with(message(exchange, key, &body), |it| {
@@ -210,11 +209,9 @@ impl Run {
 
     /// One call of a client or an operator. Many are refused.
     fn call(&mut self, step: u64) {
-        let (session, queue, source) = (
-            self.pick(&SESSIONS),
-            self.pick(&QUEUES),
-            self.pick(&["x", "amq.fanout"]),
-        );
+        let session = self.pick(&SESSIONS);
+        let queue = self.pick(&QUEUES);
+        let source = self.pick(&["x", "amq.fanout"]);
         let flag = self.chance(2);
         match self.rng.below(100) {
             0..30 => {

@@ -20,7 +20,8 @@ fn fill(h: &mut Harness, queues: &[String], mut log: Option<&mut Log>) {
             ));
         }
         while let Some(batch) = h.take_batch() {
-            let (base, count) = (end, batch.len() as i64);
+            let base = end;
+            let count = batch.len() as i64;
             end += count;
             log.iter_mut()
                 .for_each(|log| log.records.extend((base..).zip(batch.clone())));

@@ -29,7 +29,8 @@ fn a_policy_at_the_step_limit_does_not_apply_and_warns() {
 
 #[test]
 fn a_recursive_pattern_is_refused() {
-    let (mut h, pattern) = (Harness::new(), "a(?R)?b");
+    let mut h = Harness::new();
+    let pattern = "a(?R)?b";
     let policy = Policy::new(pattern, "all", 0, table(&[("max-length", int(1))]))
         .and_then(|it| h.put_policy("/", "p", it));
     let permission =

@@ -37,7 +37,8 @@ fn run(list: &str) -> (String, String) {
                 .filter_map(|(name, it)| Some((name.strip_prefix::<&str>(prefix)?, it.clone()))),
         )
     };
-    let (mut h, mut seen) = (Harness::new(), String::new());
+    let mut h = Harness::new();
+    let mut seen = String::new();
     let keys = Vec::from_iter(list.split_whitespace().filter(|pair| !pair.contains(':')));
     if !keys.is_empty() {
         h.put_policy("/", "p", policy(0, &keys.join(" "))).unwrap();
@@ -286,7 +287,8 @@ fn each_setting_without_an_effect_warns_once_and_again_after_loading() {
         let mut h = Harness::new();
         for kind in ["classic", "quorum", "stream"] {
             for value in ["1", "lazy", "balanced"] {
-                let (setting, own) = (format!("{name}={value}"), format!("{kind}-{value}"));
+                let setting = format!("{name}={value}");
+                let own = format!("{kind}-{value}");
                 if name.starts_with("x-") {
                     // Only some of the types and values are valid.
                     h.declare_queue(

@@ -337,13 +337,11 @@ fn a_shovel_has_the_rights_of_its_login_or_the_virtual_hosts_of_its_author() {
         ("amqp://bob:p%40ss@localhost/v", "a", None, "running"),
     ] {
         let more = Vec::from_iter(more.into_iter().chain([("src-uri", text(uri))]));
-        let (value, author) = (
-            definition(&between(queue, "b", &more)),
-            Author {
-                user: Some("ann"),
-                amqp_ports: &[],
-            },
-        );
+        let value = definition(&between(queue, "b", &more));
+        let author = Author {
+            user: Some("ann"),
+            amqp_ports: &[],
+        };
         let seen = h
             .put_parameter("/", "shovel", "s", value, author)
             .map_or_else(|it| it.text, |_| status(&mut h));

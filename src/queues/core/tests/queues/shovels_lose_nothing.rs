@@ -39,7 +39,8 @@ impl Ledger {
 #[test]
 fn for_any_crash() {
     for seed in 0..std::env::var("QUEUES_SEEDS").map_or(30, |seeds| seeds.parse().unwrap()) {
-        let (mut rng, mut ledger) = (Rng::new(seed), Ledger::default());
+        let mut rng = Rng::new(seed);
+        let mut ledger = Ledger::default();
         let mut h = Harness::with_cache([0, 1 << 20][seed as usize % 2]);
         h.declare(
             "a",

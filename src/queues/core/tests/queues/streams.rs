@@ -158,7 +158,8 @@ fn acks_give_a_streams_consumer_credit() {
         h.get(A, "t", true).err(),
         h.purge(A, "t").err(),
     ];
-    let (precondition, unsupported) = (ErrorKind::PreconditionFailed, ErrorKind::NotImplemented);
+    let precondition = ErrorKind::PreconditionFailed;
+    let unsupported = ErrorKind::NotImplemented;
     assert_eq!(
         refusals.map(|it| it.unwrap().kind),
         [precondition, unsupported, unsupported, unsupported]

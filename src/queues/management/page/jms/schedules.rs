@@ -14,7 +14,8 @@ use crate::request::response::{Reply, Response, not_found};
 pub fn list(call: &mut Call) -> Reply<Transfer> {
     allow(call)?;
     call.open(call.queues.jms_vhost())?;
-    let (list, wanted) = (List::asked_by(call, message_json)?, count_wanted(call)?);
+    let list = List::asked_by(call, message_json)?;
+    let wanted = count_wanted(call)?;
     if wanted == 0 || call.queues.scheduled().next().is_none() {
         call.queues.barrier(call.session, false);
         return Ok(Transfer::Browse(list));

@@ -123,7 +123,8 @@ impl Workload {
             phase,
             next_channel,
         } = self;
-        let (now, is_working) = (judge.ledger.now, *phase == Phase::Work);
+        let now = judge.ledger.now;
+        let is_working = *phase == Phase::Work;
         for client in clients
             .iter_mut()
             .filter(|it| it.acts_at <= now && it.role.is_active(*phase))

@@ -137,7 +137,8 @@ impl Receiver {
             _ => return,
         };
         if let Some(reader) = &self.reader {
-            let (channel, count) = (reader.channel, self.credit.count);
+            let channel = reader.channel;
+            let count = self.credit.count;
             judge.tell(format_args!(
                 "channel {channel} allows {credit} after {count}, drain {drain}, echo {echo}"
             ));
@@ -188,7 +189,8 @@ fn draw_outcome(rng: &mut Rng, only_accepts: bool) -> (Value, Outcome) {
         0 => plain(code::RELEASED, Outcome::Requeue),
         1 => plain(code::REJECTED, Outcome::Reject),
         2 | 3 => {
-            let (has_failed, is_undeliverable) = (one_in(rng, 2), one_in(rng, 3));
+            let has_failed = one_in(rng, 2);
+            let is_undeliverable = one_in(rng, 3);
             let annotations = Value::Map(vec![(Value::symbol("x-opt-why"), Value::string("busy"))]);
             let fields = vec![
                 Value::Bool(has_failed),

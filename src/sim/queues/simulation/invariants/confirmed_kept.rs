@@ -58,7 +58,8 @@ pub(super) fn at_the_end(ledger: &Ledger, server: ServerId) -> Checked {
 }
 
 fn has_left(ledger: &Ledger, at: usize, number: Number) -> bool {
-    let (queue, entry) = (&ledger.layout.queues[at], ledger.entry(at, number));
+    let queue = &ledger.layout.queues[at];
+    let entry = ledger.entry(at, number);
     let is_spilled = ledger
         .spilled_at
         .get(&at)

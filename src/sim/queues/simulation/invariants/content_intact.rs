@@ -14,7 +14,8 @@ pub(super) fn number_of(ledger: &Ledger, message: &Message) -> Result<Number, Vi
 }
 
 pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
-    let (published, sent) = (seen.published, &seen.published.message);
+    let published = seen.published;
+    let sent = &seen.published.message;
     // A record of Kafka has no properties, and a dead letter has another route.
     let is_record = seen.queue.kind == Kind::Stream || seen.queue.has_source;
     let keeps_route = !is_record && seen.queue.origin.is_none();

@@ -72,16 +72,12 @@ impl Judge {
     }
 
     pub(super) fn publish(&mut self, published: Published) -> Number {
-        let (
-            number,
-            Published {
-                message, sender, ..
-            },
-        ) = (self.ledger.next_number(), &published);
-        let (key, properties) = (
-            String::from_utf8_lossy(&message.routing_key),
-            &message.properties,
-        );
+        let number = self.ledger.next_number();
+        let Published {
+            message, sender, ..
+        } = &published;
+        let key = String::from_utf8_lossy(&message.routing_key);
+        let properties = &message.properties;
         self.tell(format_args!(
             "{sender:?} publishes {number} to '{}' {key}: {} bytes, mode {:?}, priority {:?}, delay {}",
             message.exchange,
@@ -176,11 +172,10 @@ impl Judge {
         redelivered: bool,
         message: &Message,
     ) -> Checked {
-        let (ledger, new) = (&self.ledger, Entry::default());
-        let (published, queue) = (
-            &ledger.published[number.0],
-            &ledger.layout.queues[reader.queue],
-        );
+        let ledger = &self.ledger;
+        let new = Entry::default();
+        let published = &ledger.published[number.0];
+        let queue = &ledger.layout.queues[reader.queue];
         let entry = ledger.entry(reader.queue, number).unwrap_or(&new);
         let seen = Seen {
             reader,

@@ -68,7 +68,8 @@ impl Client {
         body_bytes: u64,
         rng: &mut Rng,
     ) -> Self {
-        let (prefetch, pause_max_ms) = (pick(rng, &[1, 3, 20]), pick(rng, &[200, 500, 1500]));
+        let prefetch = pick(rng, &[1, 3, 20]);
+        let pause_max_ms = pick(rng, &[200, 500, 1500]);
         Self {
             reader,
             speaks_amqp1,
@@ -112,7 +113,8 @@ impl Client {
     }
 
     pub(super) fn act(&mut self, context: &mut Context<'_>) {
-        let (now, is_working) = (context.judge.ledger.now, context.phase == Phase::Work);
+        let now = context.judge.ledger.now;
+        let is_working = context.phase == Phase::Work;
         if self.next_at(context.phase).is_none_or(|at| at > now) {
             return;
         }
@@ -153,7 +155,9 @@ impl Client {
             ))
         };
         let socket = context.host.connect_as(context.judge.ledger.now, peer);
-        let (server, awaited, held) = (context.host.newest(), VecDeque::new(), VecDeque::new());
+        let server = context.host.newest();
+        let awaited = VecDeque::new();
+        let held = VecDeque::new();
         self.link
             .insert(Link {
                 socket,
@@ -323,11 +327,10 @@ impl Link {
         cause: Option<Key>,
         context: &mut Context<'_>,
     ) -> Number {
-        let (rng, number) = (&mut *context.rng, Number(context.ledger.sent.len()));
-        let (is_red, group) = (
-            one_in(rng, 2),
-            (place == Place::Grouped).then(|| rng.below(ENDING_GROUP + 1)),
-        );
+        let rng = &mut *context.rng;
+        let number = Number(context.ledger.sent.len());
+        let is_red = one_in(rng, 2);
+        let group = (place == Place::Grouped).then(|| rng.below(ENDING_GROUP + 1));
         let is_scheduled = self.wire.is_stomp() && place == Place::Work && one_in(rng, 5);
         let delay_ms = if is_scheduled { 1 + rng.below(1000) } else { 0 };
         let delay_ms = context.judge.ledger.stretched(delay_ms);

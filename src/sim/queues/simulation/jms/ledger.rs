@@ -78,7 +78,8 @@ impl Ledger {
         frame: &Frame,
         judge: &mut Judge,
     ) -> Result<Key, Violation> {
-        let (place, server) = (to.reader.place, to.server);
+        let place = to.reader.place;
+        let server = to.server;
         let number = Number::read(&frame.body)
             .filter(|it| self.sent.get(it.0).is_some_and(|it| it.body == frame.body));
         let number = number.ok_or_else(|| {

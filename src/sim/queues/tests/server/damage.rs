@@ -108,7 +108,8 @@ fn any_one_or_two_damaged_batches_cost_only_their_messages() {
     for (first, second) in
         (0..all.len()).flat_map(|first| (first..all.len()).map(move |second| (first, second)))
     {
-        let (mut h, mut batches) = (h.clone(), vec![all[first].clone(), all[second].clone()]);
+        let mut h = h.clone();
+        let mut batches = vec![all[first].clone(), all[second].clone()];
         batches.dedup();
         h.kill_server();
         let kept = damage(&mut h, &batches);
@@ -208,7 +209,8 @@ fn a_record_of_a_newer_version_is_refused_and_nothing_is_deleted() {
             &record.key.unwrap(),
             &[&[version], &record.value.unwrap()[1..]].concat(),
         );
-        let (before, server) = (journal_log(&h).0, h.start_server());
+        let before = journal_log(&h).0;
+        let server = h.start_server();
         let State::Failed(reason) = h.state_of(server) else {
             panic!("{kind} {version}")
         };

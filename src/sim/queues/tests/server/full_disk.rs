@@ -70,7 +70,8 @@ fn a_server_starts_on_a_full_disk() {
 #[test]
 fn consumers_also_free_a_disk_that_only_the_followers_have_found_full() {
     let (mut h, socket) = with_backlog(3, 3);
-    let (server, leader) = (h.host.newest(), h.leader(JOURNAL_TOPIC, 0));
+    let server = h.host.newest();
+    let leader = h.leader(JOURNAL_TOPIC, 0);
     for id in h.world.ids().into_iter().filter(|id| Some(*id) != leader) {
         h.world.storage_mut(id).unwrap().fill_after(Some(1));
     }
@@ -88,7 +89,8 @@ fn consumers_also_free_a_disk_that_only_the_followers_have_found_full() {
 #[test]
 fn a_server_that_could_not_fence_ends_and_changes_nothing_if_its_predecessor_writes() {
     let mut h = Harness::new(4, 1);
-    let (first, socket) = (h.host.newest(), publisher(&mut h));
+    let first = h.host.newest();
+    let socket = publisher(&mut h);
     h.set_disks_full(true);
     let second = h.start_server();
     assert_eq!(h.state_of(second), State::Blocked("diskFull"));
@@ -150,7 +152,8 @@ const QUOTA: usize = 6_000_000;
 /// Publishes until the disks are full: to `old` the numbers that `is_old`, and the others to `q`.
 /// Returns the number of publishes.
 fn fill(h: &mut Harness, size: usize, is_old: fn(u64) -> bool) -> (SocketId, u64) {
-    let (server, socket) = (h.host.newest(), publisher(h));
+    let server = h.host.newest();
+    let socket = publisher(h);
     h.call(socket, declare_queue("old", Table::default()));
     let total = (QUOTA / 4 * 5 / (size + 70)) as u64;
     for number in 0..total {
@@ -179,7 +182,9 @@ fn with_quota(seed: u64, brokers: i32) -> Harness {
 fn acks_or_a_purge_free_the_disk_whatever_old_messages_remain() {
     let layouts: [fn(u64) -> bool; 4] = [|n| n == 0, |n| n % 20 == 0, |n| n % 2 == 0, |n| n < 350];
     for seed in 0..24 {
-        let (is_old, purges, cluster) = (layouts[seed as usize % 4], seed / 4 % 2 == 1, seed / 8);
+        let is_old = layouts[seed as usize % 4];
+        let purges = seed / 4 % 2 == 1;
+        let cluster = seed / 8;
         println!("seed {seed}");
         let mut h = Harness::new(seed, if cluster == 0 { 1 } else { 3 });
         let mut small = h.world.ids();
@@ -235,7 +240,8 @@ fn acks_are_stored_while_the_disk_stays_full() {
     h.connect();
     assert_eq!(health(&mut h), "503 false true blocked blocking");
     for number in 1..=4 {
-        let (server, worker) = (h.host.newest(), h.connect());
+        let server = h.host.newest();
+        let worker = h.connect();
         assert_eq!(h.state_of(server), State::Blocked("diskFull"));
         h.call(worker, Method::TxSelect);
         let delivered = h.get(worker, "q", false).unwrap();
@@ -247,7 +253,8 @@ fn acks_are_stored_while_the_disk_stays_full() {
         set_quotas(&mut h, &ids, QUOTA - 400_000);
         h.restart_server();
     }
-    let (server, left) = (h.host.newest(), count(&h, "q"));
+    let server = h.host.newest();
+    let left = count(&h, "q");
     work_off(&mut h, left);
     wait_for_state(&mut h, server, State::Running);
     assert_eq!(health(&mut h), "200 false false running");

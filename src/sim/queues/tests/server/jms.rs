@@ -13,7 +13,8 @@ fn a_selector_reads_through_a_backlog_that_has_left_memory_while_others_are_serv
     let h = &mut Harness::without_server(1, 1, &[]);
     h.host.cache_bytes = 1 << 20;
     h.start_server();
-    let (mut producer, filling) = (Stomp::connect(h), "x".repeat(200));
+    let mut producer = Stomp::connect(h);
+    let filling = "x".repeat(200);
     for _ in 0..100_000 {
         producer.send(h, "q", &[("kind", "usual")], &filling);
     }
@@ -43,7 +44,8 @@ fn a_selector_reads_through_a_backlog_that_has_left_memory_while_others_are_serv
         "{served} were served meanwhile"
     );
     // It does not begin again at the head for the next one.
-    let (mut producer, sent_at) = (Stomp::connect(h), h.world.now());
+    let mut producer = Stomp::connect(h);
+    let sent_at = h.world.now();
     producer.send(h, "q", &[("kind", "rare")], "next");
     assert_eq!(rare.take(h), "next");
     assert!(h.world.now().since(sent_at) < Duration::from_millis(50));
@@ -52,7 +54,8 @@ fn a_selector_reads_through_a_backlog_that_has_left_memory_while_others_are_serv
 #[test]
 fn a_message_expires_behind_one_that_does_not_also_after_a_restart() {
     let h = &mut Harness::new(2, 1);
-    let (mut producer, expires) = (Stomp::connect(h), (h.world.now().0 + 20_000).to_string());
+    let mut producer = Stomp::connect(h);
+    let expires = (h.world.now().0 + 20_000).to_string();
     producer.send(h, "q", &[], "stays");
     producer.send(h, "q", &[("expires", &expires)], "expires");
     producer.disconnect(h);
@@ -182,7 +185,8 @@ fn with_a_short_queue(seed: u64) -> Harness {
 #[test]
 fn a_commit_or_a_composite_that_a_length_limit_refuses_changes_nothing() {
     let h = &mut with_a_short_queue(7);
-    let (mut producer, mut worker) = (Stomp::connect(h), Stomp::reading(h, "in", &[]));
+    let mut producer = Stomp::connect(h);
+    let mut worker = Stomp::reading(h, "in", &[]);
     producer.send(h, "in", &[], "order");
     let ack = worker.next(h).text("ack").unwrap();
     for (results, fits) in [(3, false), (2, true)] {
@@ -257,10 +261,8 @@ fn a_schedule_that_repeats_for_ever_stops_when_memory_and_disk_are_full_and_goes
 #[test]
 fn a_message_that_comes_back_reaches_a_selector_that_has_looked_beyond_it() {
     let h = &mut Harness::new(10, 1);
-    let (mut producer, mut first) = (
-        Stomp::connect(h),
-        Stomp::reading(h, "q", &[("selector", "n = 1")]),
-    );
+    let mut producer = Stomp::connect(h);
+    let mut first = Stomp::reading(h, "q", &[("selector", "n = 1")]);
     producer.send(h, "q", &[("n", "1")], "held");
     first.next(h);
     let mut second = Stomp::reading(h, "q", &[("selector", "n <> 2")]);
@@ -274,15 +276,14 @@ fn a_message_that_comes_back_reaches_a_selector_that_has_looked_beyond_it() {
 #[test]
 fn a_sender_whose_messages_keep_a_topics_selector_busy_gives_way_to_others() {
     const SENT: usize = 50;
-    let (selector, text) = (format!("p LIKE '%{}b'", "a".repeat(400)), "a".repeat(2000));
+    let selector = format!("p LIKE '%{}b'", "a".repeat(400));
+    let text = "a".repeat(2000);
     for is_amqp in [false, true] {
         let h = &mut Harness::new(11, 1);
         let mut costly = Stomp::reading(h, "/topic/t", &[("selector", &selector)]);
-        let (mut other, mut stomp, amqp) = (
-            Stomp::reading(h, "/topic/u", &[]),
-            Stomp::connect(h),
-            h.connect(),
-        );
+        let mut other = Stomp::reading(h, "/topic/u", &[]);
+        let mut stomp = Stomp::connect(h);
+        let amqp = h.connect();
         for text in std::iter::repeat_n(text.clone(), SENT).chain([format!("{text}b")]) {
             if is_amqp {
                 let mut message = methods::message("amq.topic", "t", "last");

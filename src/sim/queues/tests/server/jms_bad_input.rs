@@ -55,7 +55,9 @@ fn a_broken_frame_of_stomp_closes_its_connection_after_the_earlier_receipts() {
 fn a_wrong_request_of_stomp_gets_an_error_and_changes_nothing() {
     let h = &mut Harness::new(2, 1);
     let mut client = Stomp::connect(h);
-    let (long, deep, many) = ("a".repeat(130_000), "(".repeat(5000), "a,".repeat(1001));
+    let long = "a".repeat(130_000);
+    let deep = "(".repeat(5000);
+    let many = "a,".repeat(1001);
     for (command, header, why) in [
         (
             "SEND",
@@ -209,7 +211,8 @@ fn a_broken_frame_of_openwire_closes_its_connection() {
 #[test]
 fn a_wrong_command_of_openwire_gets_an_exception_and_changes_nothing() {
     let h = &mut Harness::new(4, 1);
-    let (socket, message) = (open_wire(h, "c"), Message::new("q", 1, b"m"));
+    let socket = open_wire(h, "c");
+    let message = Message::new("q", 1, b"m");
     let mut bomb = flate2::write::ZlibEncoder::new(Vec::new(), flate2::Compression::fast());
     bomb.write_all(&vec![0; 20 << 20]).unwrap();
     let bomb = bomb.finish().unwrap();

@@ -126,7 +126,8 @@ fn a_killed_server_loses_no_confirmed_message_and_no_stored_ack() {
 #[test]
 fn the_journal_is_unavailable_without_a_majority_and_then_goes_on() {
     let mut h = Harness::new(3, 3);
-    let (server, socket) = (h.host.newest(), publisher(&mut h));
+    let server = h.host.newest();
+    let socket = publisher(&mut h);
     [1, 2]
         .into_iter()
         .for_each(|id| h.world.crash(BrokerId(id)));
@@ -208,7 +209,8 @@ fn a_server_goes_on_when_the_brokers_have_forgotten_it() {
 fn a_server_ends_when_its_journal_is_deleted_or_replaced() {
     for is_replaced in [false, true] {
         let mut h = Harness::new(7, 3);
-        let (server, socket) = (h.host.newest(), publisher(&mut h));
+        let server = h.host.newest();
+        let socket = publisher(&mut h);
         h.host.set_paused(server, true);
         delete_topic(&mut h, JOURNAL_TOPIC);
         if is_replaced {
@@ -367,7 +369,8 @@ fn a_confirm_costs_one_write_and_acks_share_it() {
 fn a_shutdown_commits_what_was_received() {
     let mut h = Harness::new(13, 3);
     h.host.latency_spread = Duration::ZERO;
-    let (server, socket) = (h.host.newest(), publisher(&mut h));
+    let server = h.host.newest();
+    let socket = publisher(&mut h);
     publish(&mut h, socket, 0..50, 10);
     h.run_until("the server has the messages", |h| {
         h.host.queues().unwrap().uncommitted_bytes() > 0

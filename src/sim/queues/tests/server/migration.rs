@@ -110,7 +110,8 @@ fn the_index_has_the_servers_queues_and_topics() {
 #[test]
 fn a_server_refuses_a_journal_until_its_migration_has_ended() {
     let mut h = Harness::new(2, 1);
-    let (running, socket) = (h.host.newest(), publisher(&mut h));
+    let running = h.host.newest();
+    let socket = publisher(&mut h);
     publish(&mut h, socket, 0..3, 10);
     assert!(h.confirmed(socket, 3));
     let write = |h: &mut Harness, key: &[u8], value: Option<&[u8]>| {

@@ -23,7 +23,8 @@ fn start() -> Harness {
 
 /// Sends 100 messages, of about 8 MB, to `q`.
 fn send_backlog(h: &mut Harness, how: &str) {
-    let (socket, mut stomp) = (h.connect(), Stomp::connect(h));
+    let socket = h.connect();
+    let mut stomp = Stomp::connect(h);
     let declare = if how == "transient queue" {
         declare_transient_queue
     } else {
@@ -89,7 +90,8 @@ fn it_is_delivered_in_order_does_not_survive_a_restart_and_leaves_no_space_used(
 fn consumers_or_a_restart_free_a_disk_that_it_has_filled() {
     for restarts in [false, true] {
         let mut h = start();
-        let (mut server, ids) = (h.host.newest(), h.world.ids());
+        let mut server = h.host.newest();
+        let ids = h.world.ids();
         set_quotas(&mut h, &ids, 5_000_000);
         send_backlog(&mut h, "not persistent");
         wait_for_state(&mut h, server, State::Blocked("diskFull"));

@@ -90,7 +90,8 @@ fn clients_are_served_and_the_server_stops_while_a_message_circles() {
             .shovels("/")
             .all(|shovel| shovel.forwarded > 0)
     );
-    let (server, now) = (h.host.newest(), h.world.now());
+    let server = h.host.newest();
+    let now = h.world.now();
     h.host.shut_down(server);
     wait_for_state(&mut h, server, State::Stopped);
     assert!(h.world.now().since(now) < SECOND);

@@ -22,7 +22,8 @@ fn clients_that_come_early_wait_until_the_server_runs() {
 #[test]
 fn a_client_that_does_not_read_gets_one_window() {
     let mut h = Harness::new(2, 1);
-    let (socket, lazy) = (publisher(&mut h), h.connect());
+    let socket = publisher(&mut h);
+    let lazy = h.connect();
     publish(&mut h, socket, 0..500, 10_000);
     assert!(h.confirmed(socket, 500));
     h.host.set_reading(lazy, false);
@@ -45,7 +46,8 @@ fn a_client_that_does_not_read_gets_one_window() {
 #[test]
 fn publishers_wait_while_the_journal_is_behind() {
     let mut h = Harness::new(3, 1);
-    let (socket, other) = (publisher(&mut h), h.connect());
+    let socket = publisher(&mut h);
+    let other = h.connect();
     h.world.pause(BrokerId(1));
     publish(&mut h, socket, 0..150, 100_000);
     h.run_for(2 * SECOND);
@@ -73,7 +75,9 @@ fn publishers_wait_while_messages_for_a_stream_fill_the_memory() {
         .find(|id| Some(*id) != h.leader("__queues", 0))
         .unwrap();
     create_topic(&mut h, "q", 1, &[("min.insync.replicas", "3")]);
-    let (server, socket, _idle) = (h.host.newest(), h.connect(), h.connect());
+    let server = h.host.newest();
+    let socket = h.connect();
+    let _idle = h.connect();
     h.call(
         socket,
         declare_queue(

@@ -111,10 +111,12 @@ fn a_standby_takes_over_after_a_kill_and_at_once_after_a_shutdown() {
 #[test]
 fn standbys_and_brokers_come_and_go_without_a_takeover() {
     for seed in 0..3 {
-        let (h, mut rng) = (&mut cluster(seed, 3, &[]), Rng::new(seed));
+        let h = &mut cluster(seed, 3, &[]);
+        let mut rng = Rng::new(seed);
         let active = primary(h);
         let socket = publisher(h);
-        let (mut standbys, brokers) = (vec![standby(h)], h.world.ids());
+        let mut standbys = vec![standby(h)];
+        let brokers = h.world.ids();
         let mut faults: Vec<u64> = (0..8).collect();
         while !faults.is_empty() {
             let coordinator = h.leader("__consumer_offsets", 0).unwrap();
@@ -175,7 +177,8 @@ fn standbys_and_brokers_come_and_go_without_a_takeover() {
 #[test]
 fn a_standby_that_was_cut_off_too_waits_for_the_active_server() {
     let h = &mut cluster(10, 1, &[]);
-    let (active, waiting) = (primary(h), standby(h));
+    let active = primary(h);
+    let waiting = standby(h);
     let broker = h.world.ids()[0];
     // Only the standby is back before its session ends.
     h.host.set_paused(active, true);
@@ -197,7 +200,8 @@ fn a_standby_that_was_cut_off_too_waits_for_the_active_server() {
 #[test]
 fn a_server_that_was_paused_and_replaced_confirms_nothing_more() {
     let h = &mut cluster(2, 1, &[]);
-    let (first, second) = (primary(h), standby(h));
+    let first = primary(h);
+    let second = standby(h);
     let socket = publisher(h);
 
     // After a short pause it goes on.
@@ -233,7 +237,8 @@ fn a_server_that_was_paused_and_replaced_confirms_nothing_more() {
 #[test]
 fn a_server_that_is_no_standby_takes_over_and_the_standby_follows_it() {
     let h = &mut cluster(3, 1, &[]);
-    let (first, waiting) = (primary(h), standby(h));
+    let first = primary(h);
+    let waiting = standby(h);
     let second = primary(h);
     h.run_for(2 * SECOND);
     assert_eq!(h.state_of(first), State::Fenced);
@@ -290,7 +295,9 @@ fn a_standby_that_finds_no_active_server_takes_over_after_a_session_timeout() {
 #[test]
 fn a_standby_that_cannot_take_over_gives_way_to_another() {
     let h = &mut cluster(6, 1, &[]);
-    let (first, unable, able) = (primary(h), standby(h), standby(h));
+    let first = primary(h);
+    let unable = standby(h);
+    let able = standby(h);
     h.host.set_declining(unable, true);
     h.host.shut_down(first);
     assert!(takeover(h, &[able]).1 < 2 * SECOND);
@@ -309,7 +316,8 @@ fn the_session_timeout_adapts_to_the_bounds_of_the_brokers() {
         ("group.max.session.timeout.ms", "5000", 3),
     ] {
         let h = &mut cluster(7, 1, &[(bound, ms)]);
-        let (first, second) = (primary(h), standby(h));
+        let first = primary(h);
+        let second = standby(h);
         h.host.kill(&mut h.world, first);
         let took = takeover(h, &[second]).1;
         assert!(
@@ -402,16 +410,19 @@ fn a_journal_that_is_newer_or_half_migrated_is_refused_before_the_fence() {
 
 #[test]
 fn ten_kills_and_pauses_lose_nothing_that_was_confirmed() {
-    let (h, mut rng) = (&mut cluster(9, 1, &[]), Rng::new(9));
+    let h = &mut cluster(9, 1, &[]);
+    let mut rng = Rng::new(9);
     let mut active = standby(h);
     h.host.route_to(active);
-    let (mut standbys, mut confirmed) = (vec![standby(h)], Vec::new());
+    let mut standbys = vec![standby(h)];
+    let mut confirmed = Vec::new();
     for round in 0..10 {
         standbys.push(
             h.host
                 .start_sharing(&mut h.world, Sharing::new(true, SESSION)),
         );
-        let (socket, first) = (publisher(h), 100 * round);
+        let socket = publisher(h);
+        let first = 100 * round;
         for number in first..first + 1 + rng.below(99) {
             publish(h, socket, number..number + 1, 100);
             h.run_for(Duration::from_millis(rng.below(5)));

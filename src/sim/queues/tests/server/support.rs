@@ -75,7 +75,8 @@ pub fn create_topic(h: &mut Harness, topic: &str, partitions: i32, configs: &[(&
         .iter()
         .map(|(name, value)| (name.to_string(), value.to_string()))
         .collect();
-    let (topic, partitions) = (topic.to_owned(), Some(partitions));
+    let topic = topic.to_owned();
+    let partitions = Some(partitions);
     let topic = NewTopic {
         topic,
         partitions,
@@ -136,10 +137,8 @@ pub fn set_quotas(h: &mut Harness, brokers: &[BrokerId], bytes: usize) {
 /// The status of the health check, `mem_alarm`, `disk_free_alarm`, and the states of the
 /// connections.
 pub fn health(h: &mut Harness) -> String {
-    let (status, node) = (
-        h.api("GET", "/api/health/checks/alarms", "").0,
-        &h.api("GET", "/api/nodes", "").1[0],
-    );
+    let status = h.api("GET", "/api/health/checks/alarms", "").0;
+    let node = &h.api("GET", "/api/nodes", "").1[0];
     let connections = h.api("GET", "/api/connections", "").1;
     let states = Vec::from_iter(
         connections
